@@ -55,17 +55,25 @@ unanswered:
   clients: >-
     whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
     plasmatop for a password; then run "plasmatop discover"
-# The lock waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
+# The waits of PostgreSQL, as in postgresql.yaml. Patroni itself reports the roles and the replication.
 titles:
   program: postgres
   faults:
+    - kind: sync-wait
+      has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
+      means: commits wait for a synchronous standby
+      impact: Writes hang.
+      remedy: see in pg_stat_replication which standby is missing or late
+      byPeer: true
     - kind: lock-wait
+      blocks: anybody
       has: &waiting '[)\]] ([A-Z][A-Z ]{2,40}) waiting$'
       with: '[)\]] (idle in transaction)$'
       means: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
       impact: &hang Queries that need the locked rows or tables hang.
       remedy: &release find the holder of the lock with pg_blocking_pids(), and end its transaction
     - kind: lock-wait
+      blocks: anybody
       has: *waiting
       with: '[)\]] (idle in transaction|[A-Z][A-Z ]{2,40})$'
       means: *held
@@ -73,7 +81,14 @@ titles:
       remedy: *release
     # Without an open transaction, a waiting SELECT wants an advisory lock, as the spare copy of a singleton job does.
     - kind: lock-wait
+      blocks: anybody
       has: '[)\]] (?!SELECT)([A-Z][A-Z ]{2,40}) waiting$'
+      means: 'a query ({match}) waits for a lock'
+      impact: *hang
+      remedy: *release
+    - kind: lock-wait
+      blocks: callers
+      has: *waiting
       means: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release

@@ -20,7 +20,17 @@ titles:
     - { role: leader, has: '^postgres: (?:\S+: )?(?:walwriter|wal writer process)$' }
     - { role: follower, has: &streaming '^postgres: (?:\S+: )?walreceiver +streaming [0-9A-F/]+$' }
     - { role: candidate, has: &recovering '^postgres: (?:\S+: )?startup +(?:recovering|waiting for) [0-9A-F]{24}(?: waiting)?$' }
+  archive:
+    written: '^postgres: (?:\S+: )?archiver +(?:last was|archiving) ([0-9A-F]{24})'
+    awaited: '^postgres: (?:\S+: )?startup +waiting for ([0-9A-F]{24})$'
   faults:
+    - kind: no-wal
+      has: '^postgres: (?:\S+: )?startup +waiting for [0-9A-F]{24}$'
+      lacks: *streaming
+      means: the standby does not stream, and waits for its next WAL segment
+      impact: Unless an archive supplies that segment, reads from the standby return old data.
+      remedy: read in PostgreSQL's log why the standby can neither stream nor restore
+      byPeer: true
     - kind: no-wal
       has: *recovering
       lacks: *streaming
@@ -36,12 +46,14 @@ titles:
       byPeer: true
     # A client chooses the names in its title, so these patterns begin after its address and reach to the end.
     - kind: lock-wait
+      blocks: anybody
       has: &waiting '[)\]] ([A-Z][A-Z ]{2,40}) waiting$'
       with: '[)\]] (idle in transaction)$'
       means: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
       impact: &hang Queries that need the locked rows or tables hang.
       remedy: &release find the holder of the lock with pg_blocking_pids(), and end its transaction
     - kind: lock-wait
+      blocks: anybody
       has: *waiting
       with: '[)\]] (idle in transaction|[A-Z][A-Z ]{2,40})$'
       means: *held
@@ -49,7 +61,14 @@ titles:
       remedy: *release
     # Without an open transaction, a waiting SELECT wants an advisory lock, as the spare copy of a singleton job does.
     - kind: lock-wait
+      blocks: anybody
       has: '[)\]] (?!SELECT)([A-Z][A-Z ]{2,40}) waiting$'
+      means: 'a query ({match}) waits for a lock'
+      impact: *hang
+      remedy: *release
+    - kind: lock-wait
+      blocks: callers
+      has: *waiting
       means: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release

@@ -19,16 +19,18 @@ import { LIST_PROCESSES } from '../src/observe/systemd/activity.ts';
 import { LOOK_PARTS } from '../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/systemd/changes.ts';
 import { hostCommand } from '../src/observe/systemd/host.ts';
+import { LIMIT_PARTS } from '../src/observe/systemd/limits.ts';
 import { type Command, marker } from '../src/observe/systemd/parts.ts';
 import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/systemd/process-stats.ts';
 import { pm2LogParts } from '../src/observe/systemd/programs.ts';
-import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
+import { QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
 import { SHUTDOWN_PARTS } from '../src/observe/systemd/shutdown.ts';
 import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
 import { CONTENTS_PARTS } from '../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
 import { ABANDONED_COMMAND } from '../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
+import { WAIT_PARTS } from '../src/observe/systemd/waits.ts';
 
 /** The lines that replace each `{{name}}` in a template. */
 type Placeholders = Readonly<Record<string, readonly string[]>>;
@@ -86,13 +88,19 @@ const filterPlaceholders = (): Placeholders => {
     localTime: allow(...pm2LogParts('').now),
     host: allowLines(hostCommand([], false)),
     hangingMounts: allow(...Object.values(LOOK_PARTS).flat()),
-    processes: allow(RSS_COMMAND, PROCESSES_COMMAND, LIST_PROCESSES, ...CONTENTS_PARTS.processes),
+    processes: allow(
+      ...LIMIT_PARTS.processes,
+      RSS_COMMAND,
+      PROCESSES_COMMAND,
+      LIST_PROCESSES,
+      ...CONTENTS_PARTS.processes,
+    ),
     network: allow(
       ...LISTENERS_PARTS.begin,
       LISTENING_COMMAND,
       QUEUES_COMMAND,
       ABANDONED_COMMAND,
-      OUTGOING_COMMAND,
+      ...Object.values(WAIT_PARTS).flat(),
       ...connecting,
       ...logins,
       ...client,

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { GRADES } from '../src/diagnose/clues/clues.ts';
 import { DETECTORS } from '../src/diagnose/detectors/list.ts';
 import { VERBS } from '../src/model/actions/verbs.ts';
+import { BASES } from '../src/model/finding.ts';
 
 const verdict = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 const ms = z
@@ -36,6 +37,10 @@ const headline = z.strictObject({
       'This text says how many services have no health check and are checked only by an open port or by their systemd state.',
     ),
   cause: z.string().optional(),
+  causeLabel: z
+    .enum(['cause', 'symptom', 'suspect', 'also'])
+    .optional()
+    .describe('How the line in `cause` relates to the sentence. Absent if that line is only a note.'),
   isUnexplained: z
     .literal(true)
     .optional()
@@ -109,6 +114,22 @@ const cause = z.strictObject({
   where: z.string(),
   why: z.string(),
   grade: z.enum(['seen', 'inferred']),
+  chain: z
+    .array(
+      z.strictObject({
+        subject: z.string().describe('The users, a service, an instance, a boot step or a node.'),
+        evidence: z.string().describe('What was observed there.'),
+        basis: z.enum(BASES).optional().describe('Why the next step explains this one.'),
+      }),
+    )
+    .describe(
+      'The steps from what users get, through each service, to this cause. Empty if it explains nothing else.',
+    ),
+  causedBy: z.array(z.string()).describe('For a symptom: the ids of its causes.'),
+  suspects: z
+    .array(z.string())
+    .optional()
+    .describe('The ids of related causes that are not shown to explain it.'),
   clues: z
     .array(
       z.strictObject({

@@ -7,6 +7,7 @@ import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { isLagUndecided } from '../diagnose/health/replication.ts';
 import { judge } from '../diagnose/judge.ts';
+import { suspicionOf } from '../diagnose/signals/waits.ts';
 import { emptyFacts, failureOf, observe } from '../facts/fold-facts.ts';
 import { lagOfPoll } from '../facts/own-lag.ts';
 import { readable } from '../facts/readable.ts';
@@ -15,6 +16,7 @@ import { pause } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
 import type { Cluster, JudgeOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
+import { assessmentOf } from '../model/lookup.ts';
 import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit.ts';
@@ -238,8 +240,14 @@ export const pollOnce = async (
       ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
     );
     saveServiceHistory(config, second.services);
-    if (troubled.length === 0) return second;
-    await Promise.all(troubled.map((one) => collect(one, (each) => isAboutFault(each) || reportsLogs(each))));
+    const suspect = answering.filter(
+      (one) => !troubled.includes(one) && suspicionOf(assessmentOf(second), one.node.name) !== 'none',
+    );
+    if (troubled.length + suspect.length === 0) return second;
+    await Promise.all([
+      ...troubled.map((one) => collect(one, (each) => isAboutFault(each) || reportsLogs(each))),
+      ...suspect.map((one) => collect(one, ({ name }) => name === 'limits')),
+    ]);
     return judgeNow();
   } finally {
     stopped.removeEventListener('abort', stop);

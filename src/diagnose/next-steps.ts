@@ -6,9 +6,16 @@
 
 import { targetPhrase, unitLabel } from '../model/actions/action-name.ts';
 import type { Cluster, InstanceState, QuorumState } from '../model/cluster.ts';
-import { type Finding, instanceSubject, subjectNode } from '../model/finding.ts';
+import { type Finding, instanceSubject, subjectNode, suspectsOf } from '../model/finding.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
-import { explainedBy, instancesAmong, membersOf, nodeByName, sshFailureOf } from '../model/lookup.ts';
+import {
+  explainedBy,
+  instancesAmong,
+  leadingCause,
+  membersOf,
+  nodeByName,
+  sshFailureOf,
+} from '../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../model/observation.ts';
 import { formatAge, plural } from '../model/text/durations.ts';
 import { listNames, listNodes, onNodes } from '../model/text/name-lists.ts';
@@ -22,7 +29,6 @@ import { detectorOf } from './detectors/list.ts';
 import { recoversAfter, rejoinMs } from './health/blocked.ts';
 import { isBooting } from './health/power.ts';
 import { deadUnits } from './health/units-to-start.ts';
-import { networkBehind } from './link/likely-root.ts';
 import { withBootstraps } from './steps/bootstrap.ts';
 import { withObstacles } from './steps/obstacles.ts';
 import { orderSteps } from './steps/order.ts';
@@ -98,9 +104,9 @@ const startsOn = (
   return [bringUp, ...others];
 };
 
-/** True if only failing checks show this cause, and another cause is proven, which may explain those checks. */
+/** True if only failing checks show this cause, and one of its suspects is a proven fault. */
 const hasProvenRival = (cause: Finding, { causes }: Cluster): boolean =>
-  cause.isUnexplained === true && causes.some(({ isUnexplained }) => !isUnexplained);
+  cause.isUnexplained === true && suspectsOf(cause, causes).some(({ isUnexplained }) => !isUnexplained);
 
 /** Puts the manual step that the detector has advised before the cause's other steps. */
 const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]): readonly Proposal[] => {
@@ -149,14 +155,37 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
   return [{ ...step, id: `undo ${step.id}`, why, position: before(steps, 'undo'), brings: [] }, ...steps];
 };
 
-/** A restart as a last resort is a guess, so it is never the first step. */
-const withLogFirst = (steps: readonly NextStep[]): readonly NextStep[] => {
-  const [first] = steps;
-  if (!first?.lastResort || first.action === undefined) return steps;
-  const { id, cause, why, nodes, action } = first;
+/** A restart as a last resort is a guess, so it is never the first step for its cause and that cause's suspects. */
+const withLogFirst = ({ causes }: Cluster, steps: readonly NextStep[]): readonly NextStep[] => {
+  const comesFirst = (step: NextStep): boolean => {
+    const related = [step.cause, ...(causes.find(({ id }) => id === step.cause)?.suspects ?? [])];
+    return step === steps.find(({ cause }) => related.includes(cause));
+  };
+  const at = steps.findIndex((step) => step.lastResort && step.action && comesFirst(step));
+  const guess = steps[at];
+  if (guess?.action === undefined) return steps;
+  const { id, cause, why, nodes, action } = guess;
   const words = `${READ_LOG} ${targetPhrase(action.target)}`;
   const defaults = { lastResort: false, regains: [] };
-  return [{ ...defaults, id: `log ${id}`, cause, about: action.target, words, why, nodes }, ...steps];
+  return steps.toSpliced(at, 0, {
+    ...defaults,
+    id: `log ${id}`,
+    cause,
+    about: action.target,
+    words,
+    why,
+    nodes,
+  });
+};
+
+/** The advice about slow or failing requests comes before the repair of a fault that does not explain them. */
+const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readonly NextStep[] => {
+  const leading = leadingCause(cluster);
+  const first = steps.find(({ cause }) => cause === leading?.id);
+  if (leading === undefined || first === undefined || first.action !== undefined) return steps;
+  const { delaysCallers, isQuotation } = detectorOf(leading);
+  const isAboutRequests = delaysCallers ?? isQuotation ?? leading.reason?.kind === 'inside';
+  return isAboutRequests ? [...new Set([first, ...steps])] : steps;
 };
 
 type SshObstacle = 'off' | SshFailure;
@@ -226,7 +255,11 @@ const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Propos
   const coming = membersOf(cluster, service).filter(isComingUp);
   const cause =
     cluster.causes.find(({ services }) => services.includes(service)) ??
-    cluster.causes.find(({ nodes }) => coming.some(({ node }) => nodes.includes(node)));
+    cluster.causes.find(
+      ({ nodes, services }) =>
+        coming.some(({ node }) => nodes.includes(node)) &&
+        (services.length === 0 || services.some((name) => hardClosure(topology, service).includes(name))),
+    );
   if (coming.length === 0 || cause === undefined) return [];
   const nodes = coming.map(({ node }) => node);
   const index = topology.services.findIndex(({ name }) => name === service);
@@ -352,7 +385,8 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
   const direct = causes.flatMap((cause) => {
     const rule = detectorOf(cause);
     const steps = withAdvice(cause, cluster, rule.steps?.(cause, cluster) ?? []);
-    if (networkBehind(cause, cluster.causes, cluster) === undefined) return withUndo(cause, cluster, steps);
+    const suspectsNetwork = suspectsOf(cause, causes).some((suspect) => detectorOf(suspect).isNetworkFault);
+    if (!suspectsNetwork) return withUndo(cause, cluster, steps);
     // A restart does not fix the network, and may cost a vote.
     return rule.isGroupFault ? [] : steps.filter(({ lastResort }) => !lastResort);
   });
@@ -367,5 +401,6 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
     leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]),
   );
   if (all.length === 0) return [];
-  return withLogFirst(guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard));
+  const ordered = guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard);
+  return withHeadlineFirst(cluster, withLogFirst(cluster, ordered));
 };

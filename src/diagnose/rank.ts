@@ -4,8 +4,9 @@
  */
 
 import type { CapabilityStatus, ClusterHealth } from '../model/cluster.ts';
-import type { Finding, Priority } from '../model/finding.ts';
+import type { Finding, FindingId, Priority } from '../model/finding.ts';
 import { causesOf, PRIORITIES } from '../model/finding.ts';
+import { subjectUnit } from '../model/lookup.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import { closure, isSystemOrJob, needsOf, serviceByName } from '../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
@@ -14,11 +15,23 @@ import { forUsers } from './impact/user-impact.ts';
 
 const indexOf = (priority: Priority): number => PRIORITIES.indexOf(priority);
 
+/** Whether another finding makes the better headline, because it names what is behind this symptom. */
+const yieldsToCause = ({ priority, role, services, causedBy, suspects }: Finding): boolean => {
+  const faults = causedBy.filter((cause) => !detectorOf(cause).isQuotation);
+  if (role !== 'symptom') return false;
+  if (priority === 'no-contact') return faults.length > 0 || suspects !== undefined;
+  const isElsewhere = (cause: Finding): boolean =>
+    cause.reason?.kind === 'inside' && !cause.services.some((name) => services.includes(name));
+  return (
+    priority === 'service-down' &&
+    faults.some((cause) => detectorOf(cause).delaysCallers || isElsewhere(cause))
+  );
+};
+
 /** The finding's index in `PRIORITIES`, lowered in rank if it is in maintenance or a cause explains it. */
-const priorityOf = ({ priority, inMaintenance, causedBy }: Finding): number => {
-  if (inMaintenance) return Math.max(indexOf('maintenance'), indexOf(priority));
-  // A failing request ranks as an ordinary symptom once a cause may explain it.
-  return indexOf(priority === 'no-contact' && causedBy.length > 0 ? 'symptom' : priority);
+const priorityOf = (finding: Finding): number => {
+  if (finding.inMaintenance) return Math.max(indexOf('maintenance'), indexOf(finding.priority));
+  return indexOf(yieldsToCause(finding) ? 'symptom' : finding.priority);
 };
 
 /** True if the finding is about a fault, and not about a start, missing data or a warning. */
@@ -31,6 +44,13 @@ export const isPeripheral = (causes: readonly Finding[], topology: Topology): bo
     ({ subjects, explains }) =>
       explains.length === 0 &&
       subjects.every((one) => one.kind === 'instance' && isSystemOrJob(serviceByName(topology, one.service))),
+  );
+
+/** True if only the job of a timer has failed, and no service is affected. */
+const isLoneJob = ({ subjects, explains }: Finding, cluster: ClusterHealth): boolean =>
+  explains.length === 0 &&
+  subjects.every((subject) =>
+    subjectUnit(cluster, subject)?.triggers?.some(({ unit }) => unit.endsWith('.timer')),
   );
 
 /** These services and all that cannot work without them, directly or through others. */
@@ -69,7 +89,11 @@ const costOf = (
 };
 
 /** The numbers by which a finding is sorted; smaller comes first. */
-const sortKey = (finding: Finding, cluster: ClusterHealth): readonly number[] => {
+const sortKey = (
+  finding: Finding,
+  urgent: ReadonlySet<FindingId>,
+  cluster: ClusterHealth,
+): readonly number[] => {
   const { topology } = cluster;
   const priority = priorityOf(finding);
   if (priority > indexOf('minor')) return [priority, indexOf(finding.priority)];
@@ -80,8 +104,10 @@ const sortKey = (finding: Finding, cluster: ClusterHealth): readonly number[] =>
     0,
     Number(causes.some((cause) => detectorOf(cause).isBetweenEpisodes)),
     Number(isPeripheral(causes, topology)),
+    Number(causes.length > 0 && causes.every((cause) => isLoneJob(cause, cluster))),
     // A fault that hides all others comes first, and then one that may lose data for good.
     Math.min(priority, indexOf('quorum-lost')),
+    -Number(causes.some((cause) => urgent.has(cause.id) || detectorOf(cause).delaysCallers)),
     ...costOf(causes, cluster).map((count) => -count),
     priority,
     topology.capabilities.length > 0 ? 0 : -Math.max(0, ...levels),
@@ -90,5 +116,12 @@ const sortKey = (finding: Finding, cluster: ClusterHealth): readonly number[] =>
 };
 
 /** The findings, the most important first. Equal ones keep their order. */
-export const rank = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] =>
-  sortByScores(findings, (finding) => sortKey(finding, cluster).map((part) => -part));
+export const rank = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
+  // A cause that takes the headline from its symptom must not lose it to an unrelated fault.
+  const urgent = new Set(
+    findings
+      .filter(yieldsToCause)
+      .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
+  );
+  return sortByScores(findings, (finding) => sortKey(finding, urgent, cluster).map((part) => -part));
+};

@@ -66,6 +66,8 @@ const CRASH_WINDOW_MS = 600_000;
 const STABLE_MS = 30_000;
 /** A program that is not started again within this time stays down, ms. */
 const RESTART_MS = 15_000;
+/** Docker's restart policy counts a container that has run for this long as started successfully, ms. */
+const STARTED_MS = 10_000;
 const MAX_PROGRAMS = 200;
 
 /** The state of one program, accumulated from its events. Times are by our clock, ms. */
@@ -76,6 +78,8 @@ type History = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
   /** The times of the latest failures, oldest first, and of the first one of their series. */
   readonly crashesMs: readonly number[];
   readonly firstCrashMs?: number;
+  /** How long the last complete run took. */
+  readonly runMs?: number;
 };
 
 /** The programs of one manager by their names or ids, the one with the newest event last. */
@@ -104,6 +108,7 @@ export const addLine = (histories: ProgramHistories, manager: Manager, line: str
     last,
     sinceMs: before?.last === last ? before.sinceMs : atMs,
     crashesMs: last === 'exit' ? [...recent, atMs].slice(-CRASHES_TO_LOOP) : recent,
+    runMs: last === 'exit' && before?.last === 'start' ? atMs - before.sinceMs : before?.runMs,
     firstCrashMs: recent.length > 0 ? before?.firstCrashMs : atMs,
   });
   for (const oldest of [...histories.keys()].slice(0, -MAX_PROGRAMS)) histories.delete(oldest);
@@ -116,9 +121,12 @@ const isCrashing = ({ crashesMs }: History, nowMs: number): boolean => {
 };
 
 const stateOf = (history: History, nowMs: number): Pick<Program, 'state' | 'sinceMs'> | undefined => {
-  const { last, sinceMs, container } = history;
+  const { last, sinceMs, container, end, runMs = 0 } = history;
   if (last === 'give-up') return { state: 'failed', sinceMs };
-  if (isCrashing(history, nowMs)) return { state: 'crashing', sinceMs: history.firstCrashMs };
+  // Docker logs no exit code, so only a short run shows a crash.
+  const mayBeByDesign = end === undefined && runMs >= STARTED_MS;
+  if (isCrashing(history, nowMs))
+    return { state: mayBeByDesign ? 'cycling' : 'crashing', sinceMs: history.firstCrashMs };
   if (last === 'unhealthy') return { state: last, sinceMs };
   if (last === 'finish') return undefined;
   if (last === 'start' || nowMs - sinceMs < RESTART_MS) return { state: 'running' };

@@ -4,16 +4,10 @@
  */
 
 import type { RequestFailure, UnitTraffic } from '../model/traffic.ts';
+import type { RequestCount } from './access/outcome.ts';
 import { isServerError } from './access/outcome.ts';
-
-/** The number of requests for one path with one outcome. logs/access/outcome.ts lists the outcomes. */
-export type RequestCount = {
-  readonly path: string;
-  readonly outcome: string;
-  readonly count: number;
-  /** Set if a single client has nearly all failures of the path: where other clients were served at that time. */
-  readonly othersServed?: 'same-path' | 'other-paths' | undefined;
-};
+import type { UsualDurations } from './request-durations.ts';
+import { durationsOf, usualMsOf, withRelativeSlowness } from './request-durations.ts';
 
 type Counts = { good: number; bad: number };
 type Interval = Counts & { readonly atMs: number };
@@ -29,12 +23,12 @@ type Run = Counts & {
 };
 
 /**
- * The requests for one path, of which either the server errors or the rejections count as bad. A rejection is a status
- * of 4xx or a slow answer. Clients cause those all the time, so they matter only where they replace the successes.
+ * The requests for one path, of which the server errors, the rejections (4xx) or the slow answers count as bad. Clients
+ * cause the last two all the time, so they matter only where they replace the successes.
  */
 type Series = {
   readonly path: string;
-  readonly counts: 'errors' | 'rejections';
+  readonly counts: 'errors' | 'rejections' | 'delays';
   /** The counts outside of runs. */
   readonly usual: Counts;
   /** The path has been answered with 2xx. A redirect proves nothing, because many servers redirect every path. */
@@ -45,6 +39,7 @@ type Series = {
 
 export type RequestHistory = {
   readonly series: Map<string, Series>;
+  readonly durations: UsualDurations;
   /** The latest intervals with requests, oldest first. */
   recent: readonly {
     readonly atMs: number;
@@ -61,10 +56,10 @@ export type RequestHistory = {
 export const INTERVAL_MS = 5000;
 const INTERVALS_KEPT = 60;
 const RATE_WINDOW_MS = 30_000;
-const SERIES_MAX = 500;
+const SERIES_MAX = 750;
 const PATHS_REPORTED = 20;
 /** The smallest share of bad requests that begins a run. */
-const LEAST_SHARE = { errors: 0.02, rejections: 0.5 };
+const LEAST_SHARE = { errors: 0.02, rejections: 0.5, delays: 0.25 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
 const CONFIRMED = { bad: 5, intervals: 3 };
 /** Without a dated past, this many failures confirm a run, instead of its duration and a comparison of rates. */
@@ -84,7 +79,12 @@ const EXPIRY_MS = { least: 20_000, most: 300_000 };
 /** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
 const SILENCE = { requests: 40, leastMs: 20_000, mostMs: 900_000 };
 
-export const newRequestHistory = (): RequestHistory => ({ series: new Map(), recent: [], delayMs: 0 });
+export const newRequestHistory = (): RequestHistory => ({
+  series: new Map(),
+  durations: new Map(),
+  recent: [],
+  delayMs: 0,
+});
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const total = ({ good, bad }: Counts): number => good + bad;
@@ -100,6 +100,7 @@ const added = (all: readonly Counts[]): Counts => ({
  * Many paths always redirect, so a redirect counts as a rejection only for all paths together, as in a redirect loop.
  */
 const isBad = ({ path, counts }: Series, outcome: string): boolean => {
+  if (counts === 'delays' || outcome === 'slow') return counts === 'delays' && outcome === 'slow';
   if (counts === 'errors' || isServerError(outcome)) return counts === 'errors' && isServerError(outcome);
   return outcome !== 'ok' && (path === '' || !outcome.startsWith('3'));
 };
@@ -139,7 +140,7 @@ const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['stan
   const isExtra =
     counts === 'errors'
       ? share >= 0.5 && run.good >= CONFIRMED.bad && run.good > 0.8 * goodsDue
-      : goodsDue - run.good < Math.max(EXPECTED_FAILURES, goodsDue / 2);
+      : goodsDue - run.good < Math.max(EXPECTED_FAILURES, goodsDue * LEAST_SHARE[counts]);
   return isExtra ? 'extra' : 'new';
 };
 
@@ -259,8 +260,9 @@ const concernsSingleClient = (
 /** Adds the requests of one interval. Intervals must be added in the order of their times, which are ms. */
 export const addRequests = (history: RequestHistory, atMs: number, all: readonly RequestCount[]): void => {
   if (all.length === 0) return;
-  const { requests = [], single = [] } = Object.groupBy(all, (request) =>
-    concernsSingleClient(history, atMs, request, all) ? 'single' : 'requests',
+  const { requests = [], single = [] } = Object.groupBy(
+    all.map((one) => withRelativeSlowness(history.durations, one, atMs)),
+    (request) => (concernsSingleClient(history, atMs, request, all) ? 'single' : 'requests'),
   );
   const ofSingleClient = countOf(
     single.filter(({ path, outcome }) => isServerError(outcome) || hasEverWorked(history, path)),
@@ -268,10 +270,13 @@ export const addRequests = (history: RequestHistory, atMs: number, all: readonly
   history.firstMs ||= atMs;
   history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests, ofSingleClient }];
   const add = (path: string, own: readonly RequestCount[]): void => {
-    for (const counts of ['errors', 'rejections'] as const) {
+    for (const counts of ['errors', 'rejections', 'delays'] as const) {
       const key = `${counts} ${path}`;
       const series = history.series.get(key) ?? { path, counts, usual: { good: 0, bad: 0 }, recent: [] };
-      addToSeries(series, atMs, own, history.delayMs);
+      // A path that has never been fast, such as a long poll, does not slow down the whole site.
+      const isComparable = (one: RequestCount): boolean =>
+        path !== '' || one.outcome !== 'slow' || usualMsOf(history.durations, one.path) !== undefined;
+      addToSeries(series, atMs, own.filter(isComparable), history.delayMs);
       // The map keeps its keys in the order of their last use, and the least recently used ones are dropped.
       history.series.delete(key);
       history.series.set(key, series);
@@ -361,6 +366,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     failedShare: Number((countOf(latest.filter(hasFailed)) / (countOf(latest) || 1)).toPrecision(2)),
     failures,
     workingPaths: working.slice(0, PATHS_REPORTED).map(({ path }) => path),
+    durations: durationsOf(history.durations, latest.filter(isSuccess)),
     silence: silenceOf(history, knownUntilMs),
     ...(ofSingleClient > 0 && { singleClientShare: Number((ofSingleClient / windowCount).toPrecision(2)) }),
   };

@@ -26,6 +26,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   traffic: always,
   queues: always,
   waits: always,
+  limits: always,
   diagnostics: always,
   maintenance: always,
   failedAttempts: always,

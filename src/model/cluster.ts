@@ -265,8 +265,12 @@ export type CapabilityState = {
   readonly isDerived?: boolean;
 };
 
+/** How a listed problem relates to the headline. `also` is a problem that does not explain the headline. */
+export type CauseLabel = 'cause' | 'symptom' | 'suspect' | 'also';
+
 /** A cause in parts, so that its line can be fitted to the width of the screen. */
 export type CauseParts = Pick<Finding, 'id' | 'where' | 'why' | 'log' | 'isOlder' | 'isUnexplained'> & {
+  readonly label: CauseLabel;
   /** "42 s". */
   readonly age: string;
 };
@@ -288,6 +292,8 @@ export type Headline = {
   readonly depth?: string;
   /** One line: the causes behind the sentence, or else the most important note. */
   readonly cause?: string;
+  /** The label of that line; absent for a note. */
+  readonly causeLabel?: CauseLabel;
   /** Only symptoms are known. */
   readonly isUnexplained?: true;
   /** Advice for the case that nothing is known about the services, so that there is no next step. */

@@ -129,6 +129,34 @@ export const PRIORITIES = [
 ] as const;
 export type Priority = (typeof PRIORITIES)[number];
 
+/**
+ * Why one problem is taken to explain another. Closeness in time is never enough.
+ * - `direct`: the fault was observed in the effect's own unit, processes or checks.
+ * - `dependency`: the effect needs the other service or boot step.
+ * - `observed-wait`: the effect's connections are seen to wait for the other instance.
+ * - `log-record`: an error in the log of the effect or of a dependency states the reason.
+ * - `same-node`: the fault is in the effect's node, such as its disk or its network.
+ * - `same-group`: the effect is a service or a member that lacks other members.
+ */
+export const BASES = [
+  'direct',
+  'dependency',
+  'observed-wait',
+  'log-record',
+  'same-node',
+  'same-group',
+] as const;
+export type Basis = (typeof BASES)[number];
+
+/** One edge of the causal graph. Without `cause`, it ends at the finding that lists it. */
+export type CausalEdge = {
+  readonly effect: Subject;
+  readonly cause?: Subject;
+  readonly basis: Basis;
+  /** The observation that connects the two, if the effect's own state does not show it. */
+  readonly evidence?: string;
+};
+
 /** One problem in the cluster. Times are ms since the epoch, by this host's clock. */
 export type Finding = {
   /** Stays the same as long as the kind and the first subject do. */
@@ -172,6 +200,8 @@ export type Finding = {
   readonly guess?: Guess;
   /** Only the failure is known, and not its reason. */
   readonly isUnexplained?: boolean;
+  /** The reason is not known as a fault, but `log` states it. */
+  readonly hasLoggedReason?: boolean;
   /** For a network fault: it affects only this host, and so explains no failure of another service. */
   readonly isHarmlessToOthers?: boolean;
   /** When the problem was first seen. */
@@ -195,6 +225,10 @@ export type Finding = {
   readonly explains: readonly InstanceId[];
   /** For a symptom: its causes, the earliest first. */
   readonly causedBy: readonly Finding[];
+  /** For a cause: the part of the causal graph that leads to it. */
+  readonly edges?: readonly CausalEdge[];
+  /** Related causes that may explain this finding, although that is not shown. */
+  readonly suspects?: readonly FindingId[];
 };
 
 /** The causes of a symptom, or the finding itself if it is a cause. */
@@ -206,12 +240,15 @@ export const hasOnlyAnomaly = ([first]: readonly Finding[]): boolean => first?.r
 
 /** One link of a chain of evidence: "iam@node02 · database disconnected". */
 export type Evidence = {
-  /** `cause`: all subjects of a cause together. */
+  /** `cause`: all subjects of a finding together. */
   readonly subject: Subject | { readonly kind: 'cause'; readonly where: string };
   readonly words: string;
+  /** Why the next link explains this one. */
+  readonly basis?: Basis;
   /** Set on the link where the chain ends. */
   readonly cause?: FindingId;
 };
 
-/** A service that has worked for this long despite a fault is not considered to fail because of that fault. */
-export const UNRELATED_MS = 300_000;
+/** The suspects of a finding among these causes, the most definite first. */
+export const suspectsOf = (finding: Finding | undefined, causes: readonly Finding[]): readonly Finding[] =>
+  finding?.suspects?.flatMap((id) => causes.find((cause) => cause.id === id) ?? []) ?? [];

@@ -32,6 +32,11 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
      */
     roles: z.array(block({ role: roleSchema, has: pattern })).exactOptional(),
     /**
+     * For replicas that are fed from an archive. The first group of `written` is the last segment that a primary has
+     * archived, and that of `awaited` is the one for which a replica waits, both as hexadecimal numbers.
+     */
+    archive: block({ written: pattern, awaited: pattern }).exactOptional(),
+    /**
      * The first rule that holds for several seconds gives the fault. One process must match `has` all that time,
      * another one must match `with`, and none may match `lacks`. In `means`, `{match}` stands for the first group of
      * `has`, and `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is kept.
@@ -41,6 +46,11 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
         has: pattern,
         with: pattern.exactOptional(),
         lacks: pattern.exactOptional(),
+        /**
+         * The rule holds only while it is seen to hold others up. `callers`: slow requests are traced to the service.
+         * `anybody`: that, or a second process matches `has`.
+         */
+        blocks: z.enum(['callers', 'anybody']).exactOptional(),
         ...faultKeys(text),
       }),
     ),
@@ -58,6 +68,9 @@ export const titleReadingSchema = z.object({
   invocation: z.string().optional(),
   role: roleSchema.optional(),
   fault: faultSchema.optional(),
+  /** The segments that the rule `archive` has found. */
+  writtenSegment: z.string().optional(),
+  awaitedSegment: z.string().optional(),
 });
 /** The role and the fault that the rules have found in the process titles of one unit. */
 export type TitleReading = Shape<typeof titleReadingSchema>;
@@ -72,9 +85,10 @@ export const programSchema = z.object({
    * - `stopped`: it has ended on request, or for a reason that is not known.
    * - `failed`: it has ended with an error, and its manager does not start it again.
    * - `crashing`: its manager keeps restarting it.
+   * - `cycling`: it runs for a while, ends for an unknown reason and is started again, which may be its design.
    * - `unhealthy`: it runs, and fails its own health check.
    */
-  state: z.enum(['running', 'stopped', 'failed', 'crashing', 'unhealthy']),
+  state: z.enum(['running', 'stopped', 'failed', 'crashing', 'cycling', 'unhealthy']),
   /** How the program last ended: "exit status 3". */
   end: z.string().optional(),
   /** When the state began, by our clock, ms; absent while it runs well. */

@@ -248,3 +248,11 @@ export const unreadNodes = ({ inventory, facts }: ClusterHealth): readonly NodeN
   inventory.nodes.flatMap(({ name, services }) =>
     services.length === 0 && !facts.units.has(name) ? [name] : [],
   );
+
+/** The instances that can be a cause: they fail or are starting, and their node answers. */
+export const suspectInstances = oncePerCluster((cluster) =>
+  [...cluster.instances.values()].filter(
+    (instance) =>
+      (isUnhealthy(instance) || instance.verdict === 'starting') && !isOutOfReach(cluster, instance.node),
+  ),
+);

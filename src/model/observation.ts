@@ -20,7 +20,7 @@ import { manifestSchema } from './manifest.ts';
 import { processStatsSchema } from './process-stats.ts';
 import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 import { shutdownSchema } from './shutdown.ts';
-import { queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
+import { limitsSchema, queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
 import { unitContentsSchema } from './unit-contents.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
@@ -439,6 +439,7 @@ export const nodeAnswersSchema = z.object({
   traffic: trafficSchema,
   queues: queuesSchema,
   waits: waitsSchema,
+  limits: limitsSchema,
   diagnostics: diagnosticsSchema,
   /** This answer comes from the audit file, not from the node. */
   maintenance: z.array(maintenanceSchema),

@@ -45,6 +45,10 @@ const unitTrafficSchema = z.object({
   failures: z.array(requestFailureSchema),
   /** The most requested paths that succeed. */
   workingPaths: z.array(z.string()),
+  /** The median duration of the last 30 s for the busiest paths, and their usual one, if the log has durations. */
+  durations: z
+    .array(z.object({ path: z.string(), count: z.number(), ms: z.number(), usualMs: z.number().optional() }))
+    .optional(),
   /** Set if steady traffic has stopped: when the last request was logged, and the rate until then. */
   silence: z.object({ sinceMs: z.number(), perSecond: z.number() }).optional(),
 });
@@ -67,16 +71,45 @@ export type AcceptQueue = Shape<typeof queueSchema>;
 
 export const queuesSchema = z.array(queueSchema);
 
-const waitSchema = z.object({
+const flowSchema = z.object({
   unit: z.string(),
+  /** The IP address of the other end; empty for clients outside the cluster, and for several together. */
   host: z.string(),
+  /** The port of whichever end is the server. */
   port: z.number(),
+});
+/** All connections between one unit and one server port. */
+export type Flow = Shape<typeof flowSchema>;
+
+export const isLoopbackAddress = (host: string): boolean => host.startsWith('127.') || host === '::1';
+
+const flowLevelSchema = flowSchema.extend({
+  /** The number of connections. */
+  count: z.number(),
+  /** The longest wait or round trip among them; 0 where none is measured. */
+  ms: z.number(),
+  /** Since when the flow has been above its usual level, by our clock, ms. */
+  sinceMs: z.number(),
+});
+export type FlowLevel = Shape<typeof flowLevelSchema>;
+
+const waitSchema = flowSchema.extend({
   /** The name of the host in the node's resolver, if the host is outside the cluster. */
   name: z.string().optional(),
   /** The number of connections. */
   count: z.number(),
   /** None of the connections has been established. */
   isConnecting: z.boolean(),
+  /** The longest time that a request was seen to be open, or that an answer took. */
+  waitMs: z.number().optional(),
+  /** The number of different requests that were seen to wait from `sinceMs` to `lastMs`, by our clock. */
+  requests: z.number().optional(),
+  /** The number of different connections that those requests used. */
+  connections: z.number().optional(),
+  sinceMs: z.number().optional(),
+  lastMs: z.number().optional(),
+  /** Other requests to that peer are answered promptly. */
+  hasProgress: z.boolean().optional(),
 });
 /** Connections of a unit to one peer, on which the unit waits for an answer. */
 export type PeerWait = Shape<typeof waitSchema>;
@@ -86,6 +119,31 @@ export const waitsSchema = z.object({
   waits: z.array(waitSchema),
   /** The units that listen on TCP ports, one of which another node may wait for. */
   listeners: z.array(z.object({ unit: z.string(), port: z.number() })),
+  /** The requests to a unit that their clients have given up without an answer. */
+  abandoned: z.array(flowLevelSchema).optional(),
+  /** The flows with a long round trip or, if `ms` is 0, with lost packets. */
+  slowPaths: z.array(flowLevelSchema).optional(),
+  /** The units that have many connections to one server. */
+  pools: z.array(flowLevelSchema).optional(),
+  /** The hosts that have most of the `total` connections to a port of this node. */
+  mainClients: z.array(flowLevelSchema.extend({ total: z.number() })).optional(),
+  /** The node was seen while it was healthy, and all lists leave out what was usual then. */
+  hasBaseline: z.boolean().optional(),
 });
-/** Read only while a queue persists or requests fail. */
+/** What the socket timers of one node show. */
 export type NodeWaits = Shape<typeof waitsSchema>;
+
+const limitSchema = z.object({
+  unit: z.string(),
+  kind: z.enum(['cpu', 'memory', 'tasks', 'disk', 'lock', 'suspended']),
+  /** The unit or slice that has the limit, holds the lock or is suspended. */
+  owner: z.string().optional(),
+  /** CPUQuota in per cent, MemoryHigh in bytes, TasksMax, or the id of the process. */
+  value: z.number().optional(),
+  /** When it was first seen, by our clock, ms. */
+  sinceMs: z.number(),
+});
+/** What holds back the processes of a unit. It is read only for units that are suspected of slowness. */
+export type UnitLimit = Shape<typeof limitSchema>;
+
+export const limitsSchema = z.array(limitSchema);

@@ -2,11 +2,10 @@
 
 import { plannedSteps } from '../act/plan/steps.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
-import { failingRequests, failingRequestsText } from '../diagnose/detectors/traffic.ts';
 import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
+import { failingRequests, failingRequestsText } from '../diagnose/signals/requests.ts';
 import type { NextStep } from '../diagnose/steps/proposal.ts';
-
 import type { Cluster } from '../model/cluster.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 

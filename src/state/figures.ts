@@ -1,5 +1,6 @@
 /** Computes the resource usage of instances and nodes. A figure that is not measured is undefined, never 0. Pure. */
-import { failedShareOf, instanceTraffic } from '../diagnose/detectors/traffic.ts';
+
+import { failedShareOf, instanceTraffic } from '../diagnose/signals/requests.ts';
 import { sampleOf } from '../facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { InstanceId, NodeName } from '../model/inventory.ts';

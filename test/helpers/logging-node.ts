@@ -7,7 +7,7 @@ import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { trafficText } from '../../src/diagnose/detectors/traffic.ts';
+import { trafficText } from '../../src/diagnose/signals/requests.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { INTERVAL_MS } from '../../src/logs/request-history.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';

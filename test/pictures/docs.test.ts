@@ -9,7 +9,7 @@ import { openScene } from './scene.ts';
 
 const FOLDER = 'docs/pictures';
 const TITLES = {
-  'web-site': 'plasmatop names a database lock as the reason why nginx times out',
+  'web-site': 'plasmatop names a database lock as the reason why requests fail',
   calm: 'The console on a healthy cluster',
   confirmation: 'The confirmation before a restart',
   outage: 'The console during a lost quorum',

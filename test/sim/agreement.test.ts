@@ -27,7 +27,7 @@ const storyOf = (cluster: Cluster) => {
         .join(' | ')
         .replace(/[\d.]+ m?s\b/gu, 'N s')
         // The share of failing requests is measured, and differs a little from one moment to the next.
-        .replace(/\d+ % (of|errors)/u, '# % $1'),
+        .replace(/\d+ % (of|errors|slow)/u, '# % $1'),
     );
   return {
     headline: lines([json.headline], 'verdict', 'sentence', 'users'),

@@ -53,9 +53,12 @@ it('says first that this host is too busy, blames no node for it, and still repo
   await clock.until(() => expect(screen.text()).not.toContain('too busy'));
 });
 
-it('names a slow service', async () => {
+it('names the limit behind slow requests', async () => {
   const { screen } = await openSimulated({ ...SMALL, scenario: 'slow' });
-  await screen.until('LightningStor is slow on node02.');
+  await screen.until('FlareDB on node02 is throttled by CPUQuota=5%.');
+  await screen.until('of requests are slow');
+  await screen.press('enter');
+  await screen.until(/users: .*fiberlb@node02: .*iam@node02: .*flaredb on node02: it is throttled/su);
 });
 
 it.each([

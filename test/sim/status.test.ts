@@ -146,8 +146,24 @@ it('fails a slow check after its own timeout, and only that one', async () => {
       .filter(({ verdict }: { verdict: string }) => verdict === 'failing');
   await simulation.clock.advance(10_000);
   expect(await failing()).toEqual([]);
-  simulation.configure({ services: { lightningstor: { timeout: '400ms' } } });
+  simulation.configure({ services: { flaredb: { timeout: '400ms' } } });
   expect(await failing()).toMatchObject([
-    { id: expect.stringMatching(/^lightningstor@node02/u), reason: 'timeout' },
+    { id: expect.stringMatching(/^flaredb@node02/u), reason: 'timeout' },
+  ]);
+});
+
+it('gives the chain from slow requests, through each service, to the limit', async () => {
+  const simulation = simulate({ scenario: 'slow' });
+  await simulation.clock.advance(40_000);
+  expect((await jsonOf(simulation)).causes).toMatchObject([
+    {
+      kind: 'cpu-limit',
+      chain: [
+        { subject: 'users', evidence: expect.stringContaining('instead of 35 ms') },
+        { subject: 'fiberlb@node02', basis: 'observed-wait' },
+        { subject: 'iam@node02', basis: 'observed-wait' },
+        { subject: 'flaredb on node02', evidence: 'it is throttled by CPUQuota=5%' },
+      ],
+    },
   ]);
 });

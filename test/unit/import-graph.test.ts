@@ -35,6 +35,7 @@ const DIAGNOSE = [
   'impact',
   'assess.ts',
   'steps',
+  'signals',
   'detectors',
   'link',
   'rank.ts',

@@ -3,8 +3,8 @@
  * failing although that server is healthy again.
  */
 
-import { logErrorsOf } from '../../diagnose/detectors/log-errors.ts';
 import { asObserved } from '../../diagnose/impact/dependants.ts';
+import { logErrorsOf } from '../../diagnose/signals/log-errors.ts';
 import { pause } from '../../lib/pause.ts';
 import { skewMsOf } from '../../logs/align-clocks.ts';
 import { SILENCE } from '../../logs/episodes.ts';

@@ -1,12 +1,14 @@
 /** Judges an action by the real requests in the access logs, which may fail although every health check passes. */
 
+import { silentServices } from '../../diagnose/detectors/traffic.ts';
+import type { FailingRequests } from '../../diagnose/signals/requests.ts';
 import {
   failingRequests,
   failingRequestsText,
   instanceTraffic,
+  isOnlySlow,
   OUTAGE_SHARE,
-  silentServices,
-} from '../../diagnose/detectors/traffic.ts';
+} from '../../diagnose/signals/requests.ts';
 import { pause } from '../../lib/pause.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
 import { endedWell } from '../../model/actions/verbs.ts';
@@ -18,16 +20,19 @@ import { ABANDONED, type ActionEnd } from './goal.ts';
 /** The longest wait for the access logs after a change, ms. */
 const REQUESTS_WAIT_MS = 30_000;
 
-/** The share of failed requests of each service whose requests fail. */
-export type FailedShares = ReadonlyMap<ServiceName, number>;
+/** The failing or slow requests of each service that has some. */
+export type FailedShares = ReadonlyMap<ServiceName, FailingRequests>;
 
 export const failedSharesOf = (cluster: Cluster): FailedShares =>
-  new Map(failingRequests(cluster).map(({ service, share }) => [service, share]));
+  new Map(failingRequests(cluster).map((failing) => [failing.service, failing]));
 
 /** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
 export const worseRequests = (cluster: Cluster, before: FailedShares = new Map(), sinceMs = 0) => {
-  const failing = failingRequests(cluster).find(({ service, share, failures }) => {
-    const earlier = before.get(service);
+  const failing = failingRequests(cluster).find((now) => {
+    const { service, share, failures } = now;
+    const known = before.get(service);
+    // Requests that were only slow do not excuse errors.
+    const earlier = known && isOnlySlow(known) && !isOnlySlow(now) ? undefined : known?.share;
     const hasGrown = earlier === undefined || (earlier < OUTAGE_SHARE && share > earlier + OUTAGE_SHARE);
     return hasGrown && failures.some(({ lastMs }) => lastMs > sinceMs);
   });

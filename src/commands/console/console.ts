@@ -53,8 +53,8 @@ const eventLine = (event: ClusterEvent): string =>
 
 /** The headline in one line: what is wrong, what users notice, and the cause. */
 const headlineLine = ({ atMs, headline }: Cluster): string => {
-  const { verdict, here, sentence, users, cause, remedy } = headline;
-  return timedLine(atMs, verdict, here, sentence, users, cause && `cause: ${cause}`, remedy);
+  const { verdict, here, sentence, users, cause, causeLabel = 'note', remedy } = headline;
+  return timedLine(atMs, verdict, here, sentence, users, cause && `${causeLabel}: ${cause}`, remedy);
 };
 
 /** Writes changes until a signal comes; returns the exit code. `follow` keeps the configuration up to date. */

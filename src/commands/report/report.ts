@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type AuditEntry, isOfCluster } from '../../act/audit/model.ts';
 import { readWholeAudit } from '../../act/audit-file/read.ts';
-import { longestEvidence } from '../../diagnose/clues/evidence.ts';
+import { chainOf } from '../../diagnose/clues/evidence.ts';
 import { type Act, actsOf, uniqueActs } from '../../history/incident/acts.ts';
 import { faultFindings, SPREAD_MS } from '../../history/incident/findings.ts';
 import { createIncident, type Incident, withActs } from '../../history/incident/incident.ts';
@@ -26,8 +26,6 @@ import { readManualActs, readUnrecorded } from './journals.ts';
 const AFTER_MS = 30_000;
 /** The log line and the clues of a finding arrive within this time after its headline. */
 const CLUES_MS = 5000;
-/** Evidence is traced for at most this many instances, because those of one service have the same chain. */
-const CHAINS_MAX = 12;
 const DAY_MS = 86_400_000;
 
 /** Judges the recording again for each incident that ended after `sinceMs`, and collects the actions recorded with them. */
@@ -62,7 +60,7 @@ const illustrate = async (incident: Incident, recording: Recording): Promise<Inc
   const finding = cluster && faultFindings(cluster)[0];
   return {
     incident,
-    evidence: finding ? longestEvidence(cluster, finding.explains.slice(-CHAINS_MAX)) : [],
+    evidence: finding ? chainOf(cluster, finding) : [],
     screens: [
       ...(worst.fromMs - fromMs < SPREAD_MS ? [] : await pictureAt(fromMs, 'at the start')),
       ...(await pictureAt(worstMs, 'at the worst moment')),

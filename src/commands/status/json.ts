@@ -3,9 +3,10 @@
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { listBlindSpots } from '../../diagnose/blind-spots.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
+import { chainOf } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
-import { causeText } from '../../diagnose/reasons/cause-text.ts';
+import { causeText, evidenceName } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { actionCommand } from '../../model/actions/action-name.ts';
@@ -47,6 +48,13 @@ const causeJson = (cause: Finding, cluster: Cluster) => ({
   why: causeText(cause),
   grade: gradeOf(cause),
   clues: cluesOf(cause, cluster),
+  chain: chainOf(cluster, cause).map((link) => ({
+    subject: evidenceName(link),
+    evidence: link.words,
+    basis: link.basis,
+  })),
+  causedBy: cause.causedBy.map(({ id }) => id),
+  suspects: cause.suspects,
   ...pick(cause, 'log', 'obstacle', 'sinceMs', 'isOlder', 'changed', 'shared', 'rhythm', 'after', 'explains'),
   inMaintenance: cause.inMaintenance,
 });
@@ -155,6 +163,7 @@ export const statusJson = (cluster: Cluster): string => {
       'users',
       'depth',
       'cause',
+      'causeLabel',
       'isUnexplained',
       'remedy',
     ),

@@ -4,7 +4,7 @@ import { plannedSteps } from '../../act/plan/steps.ts';
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { cluesOf, headlineClues } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
-import { longestEvidence } from '../../diagnose/clues/evidence.ts';
+import { chainOf } from '../../diagnose/clues/evidence.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { asObserved } from '../../diagnose/impact/dependants.ts';
@@ -29,9 +29,6 @@ import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import { isFolded, isPortOnly, serviceByName } from '../../model/topology/graph.ts';
 import { exitCode } from '../command.ts';
-
-/** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
-const CHAINS_COMPARED = 12;
 
 /** Exit code of `plasmatop status`: blocked counts as down, starting and late as degraded. */
 export const VERDICT_EXITS: Readonly<Record<Verdict, number>> = {
@@ -89,9 +86,7 @@ const causeLines = (cluster: Cluster): readonly string[] => {
       ? 'start time unknown'
       : `began ${age} ago, ± ${uncertaintySeconds(changed)} s`;
     const affected = byService(cause.explains).join(', ');
-    const chain = longestEvidence(cluster, cause.explains.slice(0, CHAINS_COMPARED))
-      .map(evidenceText)
-      .join(' <- ');
+    const chain = chainOf(cluster, cause).map(evidenceText).join(' <- ');
     return [
       `  ${where}: ${causeText(cause)}, ${began}`,
       ...(cause.log === undefined ? [] : [`    log: ${cause.log}`]),
@@ -158,7 +153,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
   if (headline.depth) head.push(`  limits ${headline.depth}`);
-  if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
+  if (headline.cause) head.push(`  ${(headline.causeLabel ?? 'note').padEnd(6)} ${headline.cause}`);
   if (cluster.warnings.length > 0)
     head.push(...headlineClues(cluster).map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
   head.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));

@@ -7,6 +7,7 @@ import { marker } from '../../observe/systemd/parts.ts';
 import { done, type Reply, type Shell } from './reply.ts';
 
 const BYTES_PER_SECOND = 4096;
+const USUAL_MS = 35;
 /** Each path with its average requests per second, and the capability of the topology that its requests need. */
 const PATHS = [
   { path: '/api/v1/vms', rate: 9, capability: 'create-vms' },
@@ -38,11 +39,12 @@ export const listLogs = (shell: Shell): Reply => {
 const countsAt = ({ world, node, manager, wallMs }: Shell, second: number, isDated: boolean): string => {
   const atMs = manager.bootAtMs + second * 1000;
   const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : 0;
+  const slow = world.faultsOn(node, 'slow').find(({ sinceMs = Infinity }) => sinceMs <= atMs);
   const rows = PATHS.map(({ path, rate, capability }, index) => {
     const count = Math.round(rate * (1 + 0.3 * Math.sin(second / 40 + index)));
     const fails = world.faultsOn(node, 'bad-gateway').some((one) => one.path === path && one.sinceMs <= atMs);
     const status = world.outages.failsAt(capability, atMs) ? 503 : 200;
-    return `requests ${time} 1 ${path} ${fails ? 502 : status} - - ${count} -\n`;
+    return `requests ${time} 1 ${path} ${fails ? 502 : status} - - ${count} ${USUAL_MS + (slow?.delayMs ?? 0)}\n`;
   });
   return rows.join('');
 };

@@ -18,6 +18,7 @@ import {
   UsageError,
 } from './reply.ts';
 import { find, ln, rm } from './shared-memory.ts';
+import { cgroupFile, waitingConnections } from './slowness.ts';
 import { reboot, systemctl, unitFile } from './systemctl.ts';
 
 type Command = (shell: Shell, args: readonly string[]) => Reply;
@@ -68,6 +69,12 @@ const processesOf = ({ world, manager }: Shell) =>
   });
 
 const ps: Command = (shell, args) => {
+  if (args.includes('pid,stat,cgroup'))
+    return done(
+      processesOf(shell)
+        .map(({ pid, unit }) => `${pid} Ssl 0::/system.slice/${unit}\n`)
+        .join(''),
+    );
   const lines = processesOf(shell).map(({ pid, name, unit }) => {
     const kib = Math.round(unitMemoryAt(shell.node, unit, shell.world.nowMs) / 1024);
     return `${pid} Ssl ${kib} ${unit} - /usr/bin/${name} --config /etc/${name}/config.toml\n`;
@@ -110,7 +117,7 @@ const file = (shell: Shell, path: string): string | undefined => {
     case '/proc/diskstats':
       return `254 0 vda 0 0 ${Math.round(uptimeMs(shell) / 9)} 0 0 0 ${Math.round(uptimeMs(shell) / 2)}\n`;
     default:
-      return PROC[path] ?? processStat(shell, path) ?? unitFile(shell, path);
+      return PROC[path] ?? processStat(shell, path) ?? cgroupFile(shell, path) ?? unitFile(shell, path);
   }
 };
 
@@ -222,8 +229,10 @@ const analyze: Command = (shell, [, option = '']) => {
 const ls: Command = ({ manager }, [folder]) =>
   done(folder === '/run/systemd/units' && manager.isRescue ? 'invocation:rescue.service\n' : '');
 
-/** `ss -n -l -t -u -e` without its heading: the documented ports of the running services. No connection is listed. */
-const ss: Command = ({ world, manager }, args) => {
+/** `ss -n -l -t -u -e` without its heading: the documented ports of the running services. Only waiting connections are listed. */
+const ss: Command = (shell, args) => {
+  const { world, manager } = shell;
+  if (args.includes('close-wait') && args.includes('syn-sent')) return done(waitingConnections(shell));
   if (args.join(' ') !== '-n -l -t -u -e') return done('');
   const running = world.topology.services.filter(({ unit }) => manager.unit(unit)?.active === 'active');
   const rows = running.flatMap(({ unit, ports }) =>

@@ -1,9 +1,7 @@
-/** Defines the incidents that the demo can play, as data: an initial state and a timeline of faults. */
-import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
-import { controlServices, type UnitEdit } from './units.ts';
+import type { UnitEdit } from './units.ts';
 
 type AtNode<Kind> = { readonly kind: Kind; readonly node: NodeName };
 type AtUnit<Kind> = AtNode<Kind> & { readonly unit: UnitName };
@@ -22,7 +20,16 @@ export type Fault =
   /** Power loss: the node no longer answers. */
   | AtNode<'vanish'>
   /** Health answers are delayed by this time, in real ms at any speed. */
-  | (AtNode<'slow'> & { readonly service: ServiceName; readonly delayMs: number })
+  | (AtNode<'slow'> & {
+      readonly service: ServiceName;
+      readonly delayMs: number;
+      /** The CPUQuota that causes the delay, in per cent. */
+      readonly cpuQuota?: number;
+      /** Each of these services waits for the next one, and the last for the slow one. */
+      readonly callers?: readonly ServiceName[];
+      /** From this world time on, the requests in the node's access log are delayed, too. */
+      readonly sinceMs?: number;
+    })
   /** Changes the dependencies in a unit file. systemd applies them at the next daemon-reload or boot. */
   | (AtUnit<'unit-file'> & { readonly says: UnitEdit })
   /** Somebody edits this file. That has no effect by itself. */
@@ -102,13 +109,15 @@ const joinFailure: Plot = ({ topology, lastVoter: node }) => {
 
 /** The delay is above the threshold of the check, and still below the usual timeout of 1.5 s. */
 const slowAnswer: Plot = ({ topology, second: node, service }) => {
-  const control = controlServices(topology);
-  const fits = ({ name, checks: [check] }: Service) =>
-    !control.has(name) && check && fieldsOf(check).length > 0;
-  const { name, checks } = topology.services.findLast(fits) ?? service;
+  const path = topology.flow.flatMap(({ to }) => serviceByName(topology, to) ?? []);
+  const [front, middle] = new Set(path);
+  const behind = middle && serviceByName(topology, hardClosure(topology, middle.name)[0] ?? '');
+  const { name, unit, checks } = behind ?? service;
+  const callers = front && middle && behind ? [front.name, middle.name] : [];
   const delayMs = Math.min(1300, Math.max(900, (checks[0]?.slowMs ?? 0) * 1.3));
-  const edit = at(2000, { kind: 'file', node, path: `/etc/${name}/config.toml` });
-  return { timeline: [edit, at(3000, { kind: 'slow', node, service: name, delayMs })] };
+  const edit = at(2000, { kind: 'file', node, path: `/etc/systemd/system/${unit}.d/limits.conf` });
+  const fault = { kind: 'slow', node, service: name, delayMs, cpuQuota: 5, callers, sinceMs: 3000 } as const;
+  return { front, timeline: [edit, at(fault.sinceMs, fault)] };
 };
 
 const nodeLoss: Plot = ({ second }) => ({ timeline: [at(4000, { kind: 'vanish', node: second })] });
@@ -191,7 +200,12 @@ export const scenarios = [
     failingRequests,
     'every unit runs and passes its checks, but requests get 502 on the second node until fiberlb is restarted',
   ),
-  scenario('slow', 1, slowAnswer, 'one service on one node answers too slowly'),
+  scenario(
+    'slow',
+    1,
+    slowAnswer,
+    'a CPU quota slows down one service on one node, and the requests that wait for it',
+  ),
   scenario(
     'cert-expiry',
     1,

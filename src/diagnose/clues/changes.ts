@@ -10,14 +10,24 @@ import type { Activation, Change } from '../../model/change.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { type Finding, subjectNode } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { changesOn, instanceAt, subjectUnitName, unhealthySince, unitOn } from '../../model/lookup.ts';
+import {
+  changesOn,
+  instanceAt,
+  membersOf,
+  subjectUnitName,
+  unhealthySince,
+  unitOn,
+} from '../../model/lookup.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { dependenciesOf, mainServices } from '../../model/topology/graph.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isMissing, isUp } from '../../model/unit.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
+import { withDependencies } from '../signals/dependencies.ts';
 
 /** A name without an extension does not read as a file, so /etc/default/etcd keeps its path. */
 export const fileName = (path: string): string => {
@@ -91,6 +101,7 @@ const RECENT_MS = 900_000;
 const BRIEF_RUN_MS = 10_000;
 const STOP_EFFECT_MS = 3000;
 const BULK_FILE_COUNT = 10;
+const BULK_MS = 10_000;
 /** A link that enables a unit matters only at the next boot, and reset-failed starts and stops nothing. */
 const WITHOUT_EFFECT = /\.wants\/|^systemctl reset-failed\b/u;
 const NETWORK_COMMAND = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
@@ -122,6 +133,12 @@ const timesOf = (
     return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
 
+/** When the node's oldest running unit started; Infinity if unknown. Earlier files belong to its installation. */
+const firstStartMs = (cluster: Cluster, node: NodeName): number => {
+  const units = cluster.facts.units.get(node)?.units.map(({ unit }) => unit) ?? [];
+  return Math.min(...timesOf(cluster, { node, units }, 'activeEnterMs'));
+};
+
 /** Whether the subject is known to have worked before `atMs`. A file from before its first start is not a change. */
 const workedBefore = (cause: Finding, cluster: Cluster, place: NodeWithUnits, atMs: number): boolean => {
   const { facts } = cluster;
@@ -149,6 +166,11 @@ export const concernsUnits = (facts: ClusterFacts, node: NodeName, units: readon
   };
 };
 
+/** Setting up a node changes many files at once, including some of every service, so they are weak evidence. */
+const isBulkChange = ({ kind, atMs }: Change, all: readonly Change[]): boolean =>
+  kind === 'file' &&
+  all.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < BULK_MS).length >= BULK_FILE_COUNT;
+
 /** The changes on one node up to `untilMs` that are related to the cause. */
 const relatedChanges = (
   cause: Finding,
@@ -171,10 +193,6 @@ const relatedChanges = (
   const isNodeWideFault =
     units.length === 0 || detectorOf(cause).isNetworkFault === true || cause.reason?.kind === 'host';
   const all = changesOn(facts, node);
-  // Setting up a node changes many files at once, including some of every service, so they are weak evidence.
-  const isBulkChange = ({ kind, atMs }: Change): boolean =>
-    kind === 'file' &&
-    all.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < 60_000).length >= BULK_FILE_COUNT;
   const found = all.filter((change) => {
     const ageMs = untilMs - change.atMs;
     if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || WITHOUT_EFFECT.test(subjectText(change)))
@@ -183,7 +201,7 @@ const relatedChanges = (
     const isContent = change.kind === 'file' || change.kind === 'package';
     if (isContent && !isQuoted && !workedBefore(cause, cluster, { node, units }, change.atMs)) return false;
     if (isQuoted || isOwn(change)) {
-      const limitMs = change.kind === 'sudo' || isBulkChange(change) ? IMMEDIATE_MS : RECENT_MS;
+      const limitMs = change.kind === 'sudo' || isBulkChange(change, all) ? IMMEDIATE_MS : RECENT_MS;
       return ageMs < limitMs || isFirstRead(change);
     }
     if (change.kind === 'scheduled-shutdown') return units.length === 0;
@@ -191,7 +209,7 @@ const relatedChanges = (
     // A command such as `pkill` or `kill` names no unit, but it takes effect at once.
     if (STOP_COMMAND.test(command) && ageMs < STOP_EFFECT_MS) return true;
     const affectsWholeNode = change.kind === 'boot' || NETWORK_COMMAND.test(command);
-    return ageMs < IMMEDIATE_MS && (affectsWholeNode || (isNodeWideFault && !isBulkChange(change)));
+    return ageMs < IMMEDIATE_MS && (affectsWholeNode || (isNodeWideFault && !isBulkChange(change, all)));
   });
   // A file that changed just after a package was installed is reported as that package.
   const packages = all.filter(({ kind }) => kind === 'package');
@@ -209,18 +227,89 @@ const isLikelyCause = (change: Change): boolean =>
     ? STOP_COMMAND.test(change.command) || NETWORK_COMMAND.test(change.command)
     : change.kind !== 'boot' && change.kind !== 'failed-reload';
 
-type NodeChange = { readonly node: NodeName; readonly change: Change };
+type SuspectChange = { readonly change: Change; readonly spread: (typeof SPREADS)[number] };
 
-/** The related changes that came before the cause. The most relevant come first, and of those the newest. */
-const changesBefore = (cause: Finding, cluster: Cluster): readonly NodeChange[] =>
-  nodesWithChanges(cause, cluster)
-    .flatMap((one) =>
-      relatedChanges(cause, cluster, one, beganMs(cause)).map((change) => ({ node: one.node, change })),
-    )
-    .toSorted(
-      ({ change: one }, { change: other }) =>
-        Number(isLikelyCause(other)) - Number(isLikelyCause(one)) || other.atMs - one.atMs,
+/** The changes on each node on which the cause's services work, as far as those nodes were asked since its onset. */
+const healthyPeersChanges = (cause: Finding, cluster: Cluster): readonly (readonly Change[])[] =>
+  cause.services
+    .flatMap((service) => membersOf(cluster, service))
+    .filter(({ node, verdict }) => verdict === 'ok' && !cause.nodes.includes(node))
+    .filter(({ node }) => (cluster.facts.changes.get(node)?.atMs ?? 0) >= cause.changed.fromMs)
+    .map(({ node }) => {
+      const bootedMs = firstStartMs(cluster, node);
+      return changesOn(cluster.facts, node).filter(({ atMs }) => bootedMs === Infinity || atMs > bootedMs);
+    });
+
+/** `failing-only`: all failing nodes have the change, and no healthy one. `shared`: a healthy node has it, too. */
+const SPREADS = ['failing-only', 'unknown', 'shared'] as const;
+
+const spreadOf = (change: Change, cause: Finding, cluster: Cluster): (typeof SPREADS)[number] => {
+  const isSame = (other: Change): boolean =>
+    other.kind === change.kind && subjectText(other) === subjectText(change);
+  const hasWithin = (ms: number) => (changes: readonly Change[]) =>
+    changes.some(
+      (other) => isSame(other) && Math.abs(other.atMs - change.atMs) < ms && !isBulkChange(other, changes),
     );
+  const peers = healthyPeersChanges(cause, cluster);
+  if (peers.some(hasWithin(IMMEDIATE_MS))) return 'shared';
+  const failing = nodesWithChanges(cause, cluster).map(({ node }) => changesOn(cluster.facts, node));
+  return peers.length > 0 && failing.every(hasWithin(RECENT_MS)) ? 'failing-only' : 'unknown';
+};
+
+/** Files that changed just before an unexplained fault and belong to no unit, such as an application's settings. */
+const unownedChanges = (cause: Finding, cluster: Cluster, place: NodeWithUnits): readonly Change[] => {
+  if (!detectorOf(cause).isTransient && !cause.isUnexplained) return [];
+  const related = withDependencies(cause, cluster);
+  const isUnrelated = namesOneOf(
+    cluster.topology.services.flatMap(({ name, unit }) => (related.includes(name) ? [] : unit)),
+  );
+  return changesOn(cluster.facts, place.node)
+    .filter((change) => {
+      const ageMs = beganMs(cause) - change.atMs;
+      const isSetting = change.kind === 'file' && /^\/etc\/(?!systemd\/)/u.test(change.path);
+      return isSetting && ageMs > -UNCERTAIN_MS && ageMs < IMMEDIATE_MS && !isUnrelated(change);
+    })
+    .filter(({ atMs }) => workedBefore(cause, cluster, place, atMs))
+    .slice(-BULK_FILE_COUNT)
+    .filter((change) => spreadOf(change, cause, cluster) === 'failing-only');
+};
+
+const suspectChanges = (
+  cause: Finding,
+  cluster: Cluster,
+  place: NodeWithUnits,
+  untilMs: number,
+): readonly Change[] => [
+  ...relatedChanges(cause, cluster, place, untilMs),
+  ...unownedChanges(cause, cluster, place),
+];
+
+/** The related changes that came before the cause: first those that only the failing nodes have, then the newest. */
+const changesBefore = (cause: Finding, cluster: Cluster): readonly SuspectChange[] => {
+  const all = nodesWithChanges(cause, cluster).flatMap((place) =>
+    suspectChanges(cause, cluster, place, beganMs(cause)).map((change) => ({
+      change,
+      spread: spreadOf(change, cause, cluster),
+    })),
+  );
+  return sortByScores(all, ({ change, spread }) => [
+    Number(isLikelyCause(change)),
+    -SPREADS.indexOf(spread),
+    change.atMs,
+  ]);
+};
+
+/** Whether more than its time points to the first change: the error names it, or it alone sets the failing nodes apart. */
+export const isChangeSingledOut = (cause: Finding, cluster: Cluster): boolean => {
+  const [first, ...others] = changesBefore(cause, cluster).filter(({ change }) => isLikelyCause(change));
+  if (first?.change.kind === 'file' && cause.log?.includes(first.change.path)) return true;
+  return (
+    first?.spread === 'failing-only' &&
+    others.every(
+      ({ change, spread }) => spread !== 'failing-only' || subjectText(change) === subjectText(first.change),
+    )
+  );
+};
 
 /** "hardening.conf changed 1 s before, on both nodes"; undefined if no change touches the cause. */
 export const lastChangeText = (cause: Finding, cluster: Cluster): string | undefined => {
@@ -234,7 +323,7 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
   const withSameChange = asked.filter(({ node, units }) => {
     const own = cause.services.flatMap((service) => instanceAt(cluster, { service, node }) ?? []);
     return [beganMs(cause), ...own.map(unhealthySince)].some((untilMs) =>
-      relatedChanges(cause, cluster, { node, units }, untilMs).some(
+      suspectChanges(cause, cluster, { node, units }, untilMs).some(
         (change) => keyOf(change) === keyOf(last.change),
       ),
     );
@@ -246,7 +335,8 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
     ? `${nodes.length} of the ${asked.length} nodes asked`
     : onNodes(nodes, cause.nodes.length);
   const where = cause.nodes.length > 1 ? `, on ${some}` : '';
-  return `${text} ${age} before${isAgeUnknown(cause, cluster.facts) ? ' it was seen' : ''}${where}`;
+  const shared = last.spread === 'shared' ? ', but also on a healthy node' : '';
+  return `${text} ${age} before${isAgeUnknown(cause, cluster.facts) ? ' it was seen' : ''}${where}${shared}`;
 };
 
 export type Undo = { readonly words: string; readonly how?: string };
@@ -278,6 +368,23 @@ export const undoOf = (cause: Finding, cluster: Cluster): Undo | undefined => {
     })[0];
 };
 
+/** Rates a path or unit: 1 if it names a failing service or a direct dependency, -1 for an unrelated service, else 0. */
+const relevanceTo = (cause: Finding, cluster: Cluster): ((text: string) => number) => {
+  const { topology } = cluster;
+  const near = cause.services.flatMap((name) => [
+    name,
+    ...dependenciesOf(topology, name).map(({ service }) => service),
+  ]);
+  const related = withDependencies(cause, cluster);
+  const unrelated = mainServices(topology).flatMap(({ name }) => (related.includes(name) ? [] : name));
+  // The folder of php8.2-fpm is /etc/php, and that of rabbitmq-server is /etc/rabbitmq.
+  const stemsOf = (text: string): readonly string[] => text.split(/[^a-z]+/iu);
+  return (text) => {
+    const isNamed = (service: string): boolean => stemsOf(text).includes(stemsOf(service)[0] || service);
+    return near.some(isNamed) ? 1 : -Number(unrelated.some(isNamed));
+  };
+};
+
 /**
  * Describes other events on any node just before the fault: "shop-export started on node03, 40 s earlier". Only the
  * time links them to the fault. Undefined if there were none.
@@ -287,20 +394,25 @@ export const justBeforeText = (cause: Finding, cluster: Cluster): string | undef
   const cited = changesBefore(cause, cluster)
     .slice(0, 1)
     .map(({ change }) => changeText(change));
+  const relevanceOf = relevanceTo(cause, cluster);
   const events = [...cluster.facts.changes]
     .flatMap(([node, { changes, starts = [] }]) => {
-      // Files that were written before any service ran belong to the node's installation.
-      const units = cluster.facts.units.get(node)?.units.map(({ unit }) => unit) ?? [];
-      const bootedMs = Math.min(...timesOf(cluster, { node, units }, 'activeEnterMs'));
+      const bootedMs = firstStartMs(cluster, node);
       const isRelevant = (one: Change): boolean =>
         one.atMs > bootedMs &&
         !['daemon-reload', 'boot'].includes(one.kind) &&
         !WITHOUT_EFFECT.test(subjectText(one));
       return [
-        ...changes.filter(isRelevant).map((one) => ({ node, atMs: one.atMs, text: changeText(one) })),
+        ...changes.filter(isRelevant).map((one) => ({
+          node,
+          atMs: one.atMs,
+          text: changeText(one),
+          relevance: relevanceOf(subjectText(one)),
+        })),
         ...starts.map(({ unit, isReload, atMs }) => ({
           node,
           atMs,
+          relevance: relevanceOf(unit),
           text: `${unitLabel(unit)} ${isReload ? 'reloaded' : 'started'}`,
         })),
       ];
@@ -312,7 +424,7 @@ export const justBeforeText = (cause: Finding, cluster: Cluster): string | undef
         causeNodes.length === 0 ||
         causeNodes.some((place) => workedBefore(cause, cluster, place, atMs - UNCERTAIN_MS)),
     )
-    .toSorted((one, other) => one.leadMs - other.leadMs);
+    .toSorted((one, other) => other.relevance - one.relevance || one.leadMs - other.leadMs);
   const when = isAgeUnknown(cause, cluster.facts) ? 'before it was seen' : 'earlier';
   const texts = [...Map.groupBy(events, ({ text }) => text)].slice(0, 2).map(([text, same]) => {
     const nodes = [...new Set(same.map(({ node }) => node))].toSorted();

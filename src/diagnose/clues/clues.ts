@@ -10,19 +10,20 @@ import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding, Grade } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { explainedBy, instancesAmong, leadingCause, oncePerCluster } from '../../model/lookup.ts';
+import { explainedBy, instancesAmong, leadingCause, membersOf, oncePerCluster } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
-import { stoppedProgramLines } from '../detectors/inside.ts';
 import { detectorOf } from '../detectors/list.ts';
-import type { NodeError } from '../detectors/log-errors.ts';
-import { logErrorsOf } from '../detectors/log-errors.ts';
 import { leftoverClaims } from '../detectors/warnings.ts';
 import { isFault } from '../rank.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
+import { withDependencies } from '../signals/dependencies.ts';
+import type { NodeError } from '../signals/log-errors.ts';
+import { logErrorsOf } from '../signals/log-errors.ts';
+import { stoppedProgramLines } from '../signals/programs.ts';
 import { peersWarning } from '../steps/start-warnings.ts';
-import { justBeforeText, lastChangeText } from './changes.ts';
+import { isChangeSingledOut, justBeforeText, lastChangeText } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
 /** `grade` says how certain the link to the cause is. `text` is an observation, except under the label `guess`. */
@@ -31,7 +32,7 @@ export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade;
 export const GRADES = {
   log: 'seen',
   status: 'seen',
-  change: 'inferred',
+  change: 'guessed',
   before: 'guessed',
   differs: 'inferred',
   guess: 'guessed',
@@ -77,19 +78,38 @@ const isAboutFault = (
   return isNew ? earlierMs < LEAD_MS.error : isOrdinary === true && earlierMs < LEAD_MS.ordinary;
 };
 
+const isQuotedBy = ({ log, role }: Finding, { text }: NodeError): boolean =>
+  role === 'cause' && log !== undefined && templateOf(log) === templateOf(messageOf(text));
+
 const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
+
+/** Names a log that cannot be read, of a failing service or of its nearest dependency, while no reason is known. */
+const unreadLogText = (finding: Finding, cluster: Cluster): string | undefined => {
+  if (!finding.isUnexplained || finding.hasLoggedReason || !isFault(finding)) return undefined;
+  const names = withDependencies(finding, cluster);
+  return names
+    .flatMap((name) => membersOf(cluster, name).slice(0, SAMPLE_NODES))
+    .flatMap(({ service, node }) =>
+      (cluster.facts.blindSpots.get(node) ?? [])
+        .filter(
+          ({ subject }) => subject.includes('.log') && subject.startsWith(service.split('-')[0] ?? service),
+        )
+        .map(({ subject }) => `the reason may be in ${subject} on ${node}, which plasmatop cannot read`),
+    )[0];
+};
 
 /** Returns the clues, most relevant first. If the cause may be an effect, other units' errors and starts count, too. */
 export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const errors = mayBeEffect(cause)
-    ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster))
+    ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster) && !isQuotedBy(cause, line))
     : [];
   const [first, second, third] = errorTexts(errors, cluster);
   const clues = [
     ['warning', instancesAmong(cluster, cause.subjects).flatMap((one) => leftoverClaims(one, cluster))[0]],
     ['log', first],
     ['change', lastChangeText(cause, cluster)],
+    ['warning', unreadLogText(cause, cluster)],
     ['status', statusTextOf(cause, cluster)],
     ['before', mayBeEffect(cause) ? stoppedProgramLines(cluster)[0] : undefined],
     ['guess', cause.guess?.maybe],
@@ -99,20 +119,37 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
     ['warning', peersWarning(cause, cluster)],
     ['log', third],
   ] as const;
-  return clues.flatMap(([label, text]) => (text === undefined ? [] : { label, grade: GRADES[label], text }));
+  const gradeFor = (label: Clue['label']): Grade =>
+    label === 'change' && isChangeSingledOut(cause, cluster) ? 'inferred' : GRADES[label];
+  return clues.flatMap(([label, text]) =>
+    text === undefined ? [] : { label, grade: gradeFor(label), text },
+  );
 };
 
 /** The clues to the first cause of the headline, or else to the first warning. Unrelated new errors are added. */
 export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   const leading = leadingCause(cluster);
   const first = leading?.inMaintenance ? undefined : (leading ?? cluster.warnings.find(mayBeEffect));
-  const clues = first === undefined ? [] : cluesOf(first, cluster);
-  const isRecent = (error: NodeError): boolean => first === undefined || isAboutFault(error, first, cluster);
+  // An unrelated fault must not hide that another service may hang.
+  const slowness = leading && cluster.warnings.find((one) => detectorOf(one).delaysCallers);
+  const clues: readonly Clue[] = [
+    ...(slowness ? [{ label: 'warning', grade: GRADES.warning, text: slowness.summary } as const] : []),
+    ...(first === undefined ? [] : cluesOf(first, cluster)),
+  ];
+  const isRecent = (error: NodeError): boolean =>
+    first === undefined || (isAboutFault(error, first, cluster) && !isQuotedBy(first, error));
   const others = logErrorsOf(cluster).filter(
     (one) => one.isNew && isRecent(one) && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(others, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];
+};
+
+/** Whether one of the header's clues is a change that is the likely cause, and no definite fault is known. */
+export const blamesChange = (cluster: Cluster, clues: readonly Clue[]): boolean => {
+  const cause = leadingCause(cluster);
+  const isOpen = cause ? mayBeEffect(cause) : cluster.headline.isUnexplained === true;
+  return isOpen && clues.some(({ label, grade }) => label === 'change' && grade === 'inferred');
 };
 
 /** How many failing and how many healthy nodes are queried, so that the cost does not grow with the cluster. */

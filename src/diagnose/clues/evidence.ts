@@ -1,26 +1,25 @@
-/**
- * Builds the chain of evidence for an instance with a problem: its own symptom first, then each dependency that it
- * waits for, and the cause last. Pure.
- */
+/** Turns a path through the causal graph into a chain of evidence: the effect first, and the cause last. Pure. */
 
 import { messageOn } from '../../logs/deciding-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState, StepState } from '../../model/cluster.ts';
-import type { Evidence, Finding, FindingId } from '../../model/finding.ts';
+import type { CausalEdge, Evidence, Finding, FindingId, Subject } from '../../model/finding.ts';
 import {
   hasSubject,
   instanceSubject,
+  isSameSubject,
   nodeSubject,
   serviceSubject,
   stepSubject,
+  subjectNode,
 } from '../../model/finding.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
-import { instanceId } from '../../model/inventory.ts';
-import { causeOf, instancesAmong, stepOn, subjectStep, unitNameAt } from '../../model/lookup.ts';
+import { causeOf, explainedBy, instancesAmong, subjectStep, unitNameAt } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { closure } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
+import { detectorOf } from '../detectors/list.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
@@ -51,14 +50,22 @@ const stepLink = (cluster: Cluster, step: StepState, node: NodeName, cause?: Fin
   return { subject: stepSubject(step, node), words: `${reasonText(step.reason)}${behind}${log}`, cause };
 };
 
+/** Whether the state of the cause's subjects leaves out what the cause has found. */
+const addsToState = (cause: Finding): boolean =>
+  Boolean(detectorOf(cause).delaysCallers ?? detectorOf(cause).isQuotation);
+
 /** The link for a cause. If the cause is a single instance or step, the link quotes its log. */
 const causeLink = (cluster: Cluster, cause: Finding): Evidence => {
   const [subject] = cause.subjects.length === 1 ? cause.subjects : [];
   const [instance] = instancesAmong(cluster, subject ? [subject] : []);
-  if (instance !== undefined) return instanceLink(cluster, instance, cause.id);
+  if (instance !== undefined && !addsToState(cause)) return instanceLink(cluster, instance, cause.id);
   const step = subject && subjectStep(cluster, subject);
   if (step !== undefined) return stepLink(cluster, step, cause.nodes[0] ?? '', cause.id);
-  return { subject: { kind: 'cause', where: cause.where }, words: causeText(cause), cause: cause.id };
+  return {
+    subject: { kind: 'cause', where: cause.where },
+    words: detectorOf(cause).isQuotation ? `it logs: ${cause.log}` : causeText(cause),
+    cause: cause.id,
+  };
 };
 
 /** The links for a service that lacks votes or serves nobody: its state, and then its causes. */
@@ -71,41 +78,102 @@ const serviceLinks = (cluster: Cluster, service: ServiceName, cause: Finding): r
   const symptom = cluster.findings.find(
     (finding) => finding.causedBy.length > 0 && hasSubject(finding, subject),
   );
-  return [{ subject, words }, ...(symptom?.causedBy ?? [cause]).map((one) => causeLink(cluster, one))];
+  return [
+    { subject, words, basis: 'same-group' },
+    ...(symptom?.causedBy ?? [cause]).map((one) => causeLink(cluster, one)),
+  ];
 };
 
-/** The links for the first-boot steps that wait for each other, beginning with `unit`. */
-const heldStepLinks = (cluster: Cluster, node: NodeName, unit: UnitName): readonly Evidence[] =>
-  closure([unit], (name) => [stepOn(cluster, node, name)?.by ?? name])
-    .flatMap((name) => stepOn(cluster, node, name) ?? [])
-    .flatMap((step) => (step.state === 'held' ? stepLink(cluster, step, node) : []));
+/** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
+const CHAINS_COMPARED = 12;
+
+/** The edges from a subject to the cause. A cycle ends where it closes. */
+const pathFrom = (subject: Subject, { edges = [] }: Finding): readonly CausalEdge[] => {
+  const edgeFrom = (from: Subject | undefined): readonly CausalEdge[] =>
+    [(from && edges.find(({ effect }) => isSameSubject(effect, from))) ?? []].flat();
+  return closure(edgeFrom(subject), ({ cause }) => edgeFrom(cause));
+};
+
+const edgeLink = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Evidence => {
+  const [instance] = instancesAmong(cluster, [effect]);
+  const step = subjectStep(cluster, effect);
+  const state = step
+    ? stepLink(cluster, step, subjectNode(effect) ?? '').words
+    : instance?.verdict !== 'ok' && instance && symptomText(instance);
+  return {
+    subject: effect,
+    words: [state, evidence].filter(Boolean).join('; ') || 'its requests wait',
+    basis,
+  };
+};
+
+const linksAlong = (
+  cluster: Cluster,
+  [edge, ...rest]: readonly CausalEdge[],
+  cause: Finding,
+): readonly Evidence[] => {
+  if (edge === undefined) return [causeLink(cluster, cause)];
+  const { effect } = edge;
+  if (effect.kind === 'service') return serviceLinks(cluster, effect.service, cause);
+  if (hasSubject(cause, effect)) {
+    const [instance] = addsToState(cause) ? [] : instancesAmong(cluster, [effect]);
+    return [instance ? instanceLink(cluster, instance, cause.id) : causeLink(cluster, cause)];
+  }
+  const node = nodeSubject(effect.node);
+  const observed = rest.length === 0 && hasSubject(cause, node) ? (cause.evidence ?? []) : [];
+  return [
+    edgeLink(cluster, edge),
+    ...observed.map((words) => ({ subject: node, words })),
+    ...linksAlong(cluster, rest, cause),
+  ];
+};
 
 /** The chain from an instance to its cause; empty if the instance has no problem. */
 export const evidenceFor = (cluster: Cluster, id: InstanceId): readonly Evidence[] => {
   const instance = cluster.instances.get(id);
   const cause = instance && causeOf(cluster, instance);
-  if (instance === undefined || cause === undefined) return [];
-  if (hasSubject(cause, instanceSubject(instance))) return [instanceLink(cluster, instance, cause.id)];
-  const { service, node, blockedBy, unmet } = instance;
-  const own = instanceLink(cluster, instance);
-  if (hasSubject(cause, nodeSubject(node)) && blockedBy === undefined) {
-    const observed = cause.evidence?.map((words) => ({ subject: nodeSubject(node), words })) ?? [];
-    return [own, ...observed, causeLink(cluster, cause)];
-  }
-  // Services are judged in dependency order, so a chain of blockers has no cycle.
-  if (blockedBy?.node) return [own, ...evidenceFor(cluster, instanceId(blockedBy.service, blockedBy.node))];
-  if (unmet !== undefined) return [own, ...heldStepLinks(cluster, node, unmet), causeLink(cluster, cause)];
-  const waitsForGroup = blockedBy !== undefined || cluster.services.get(service)?.quorum?.standing === 'lost';
-  return [
-    own,
-    ...(waitsForGroup
-      ? serviceLinks(cluster, blockedBy?.service ?? service, cause)
-      : [causeLink(cluster, cause)]),
-  ];
+  return instance && cause ? linksAlong(cluster, pathFrom(instanceSubject(instance), cause), cause) : [];
 };
 
-/** The longest chain of these instances, because it says most about their cause. */
-export const longestEvidence = (cluster: Cluster, ids: readonly InstanceId[]): readonly Evidence[] =>
-  ids
-    .map((id) => evidenceFor(cluster, id))
-    .reduce((longest, one) => (one.length > longest.length ? one : longest), []);
+/**
+ * The longest chain that ends at a cause. It begins with what users get, if that is measured. With `through`, it passes
+ * that subject. Empty if the cause explains nothing else.
+ */
+export const chainOf = (cluster: Cluster, cause: Finding, through?: Subject): readonly Evidence[] => {
+  const symptom = cluster.findings.find(
+    (one) => detectorOf(one).measuresUsers && one.causedBy.some(({ id }) => id === cause.id),
+  );
+  const waiting =
+    cause.edges?.flatMap(({ effect, basis }) => (basis === 'observed-wait' ? effect : [])) ?? [];
+  const effects = symptom?.subjects.length
+    ? symptom.subjects
+    : [...explainedBy(cause, cluster).map(instanceSubject), ...waiting];
+  const longest = effects
+    .slice(0, CHAINS_COMPARED)
+    .map((effect) => pathFrom(effect, cause))
+    .filter(
+      (path) =>
+        !through || hasSubject(cause, through) || path.some(({ effect }) => isSameSubject(effect, through)),
+    )
+    .map((path) => linksAlong(cluster, path, cause))
+    .reduce((best, one) => (one.length > best.length ? one : best), []);
+  if (symptom === undefined || (through && longest.length === 0)) return longest;
+  const users: Evidence = {
+    subject: { kind: 'cause', where: 'users' },
+    words: symptom.summary.replace(/\.$/u, ''),
+    basis: 'dependency',
+  };
+  return [users, ...(longest.length > 0 ? longest : [causeLink(cluster, cause)])];
+};
+
+/** The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance. */
+export const chainThrough = (cluster: Cluster, instance: InstanceState): readonly Evidence[] => {
+  const subject = instanceSubject(instance);
+  const cause = causeOf(cluster, instance) ?? cluster.causes.find((one) => pathFrom(subject, one).length > 0);
+  if (cause === undefined) return [];
+  const whole = chainOf(cluster, cause, subject);
+  const isMeasured = whole.some(
+    (link) => link.basis === 'observed-wait' || (link.subject.kind === 'cause' && !link.cause),
+  );
+  return isMeasured ? whole : linksAlong(cluster, pathFrom(subject, cause), cause);
+};

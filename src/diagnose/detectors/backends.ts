@@ -6,13 +6,13 @@
 import { type Backend, FAILOVER_MS, type UnusableServer } from '../../model/backends.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import { hasSubject, instanceSubject } from '../../model/finding.ts';
-import { isLinkUp, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import { groupsOf } from '../../model/pick.ts';
 import { plural, shortList } from '../../model/text/durations.ts';
 import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, Topology } from '../../model/topology.ts';
-import { backendsOf } from '../health/backends.ts';
+import { loggedBackends } from '../signals/log-errors.ts';
 import type { Detection, Detector } from './detector.ts';
 
 const NAMED = 3;
@@ -118,14 +118,9 @@ const describeShortage = (
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
     changed: { fromMs: sinceMs, toMs: sinceMs },
-    mayFollowFrom: (cause) =>
-      failing.some((one) => cause.explains.includes(one.id) || hasSubject(cause, instanceSubject(one))),
+    servedBy: failing,
   };
 };
-
-/** The backends of an instance that have an unusable server; undefined unless it is a balancer whose log is read. */
-export const loggedBackends = (cluster: ClusterHealth, { node, unit }: InstanceState) =>
-  isLinkUp(cluster, node) ? backendsOf(cluster.facts.backends.get(node), unit) : undefined;
 
 /** The most serious shortage of an instance, because a detector has one finding for each subject. */
 const worstShortage = (instance: InstanceState, balancer: Service, cluster: ClusterHealth) => {
@@ -140,6 +135,8 @@ const worstShortage = (instance: InstanceState, balancer: Service, cluster: Clus
 
 export const backendServers: Detector = {
   kind: 'backend-servers',
+  title: 'Backend has lost servers',
+  condition: 'A load balancer has marked some servers of a backend as down, or keeps losing one.',
   role: 'warning',
   isTransient: true,
   detect: (cluster) =>

@@ -6,11 +6,11 @@
 import { certificateKey } from '../../facts/answer.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import { suspectInstances } from '../../model/lookup.ts';
 import { groupsOf, unanimous } from '../../model/pick.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { Detection, Detector } from './detector.ts';
-import { suspectInstances } from './detector.ts';
 
 /** The texts of each failure: a short reason, and the predicates for one certificate and for several. */
 const TEXTS: Readonly<Record<TlsFailure, readonly [why: string, one: string, many: string]>> = {
@@ -78,6 +78,8 @@ const describe = (all: readonly BadCertificate[], failure: TlsFailure): Detectio
 
 export const certificate: Detector = {
   kind: 'certificate',
+  title: 'Certificate not valid',
+  condition: 'A check meets a certificate that has expired, is not trusted or has the wrong name.',
   isCandidate: true,
   detect: (cluster) => {
     const all = suspectInstances(cluster).flatMap((instance) => badCertificateOf(instance, cluster));

@@ -7,9 +7,11 @@
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding, FindingRole, Subject } from '../../model/finding.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { isOutOfReach, isUnhealthy, oncePerCluster } from '../../model/lookup.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { suspectInstances } from '../../model/lookup.ts';
 import type { FaultSeries } from '../../model/series.ts';
 import { steadyReason } from '../reasons/text.ts';
+import type { LogReader } from '../signals/log-errors.ts';
 import type { Proposal } from '../steps/proposal.ts';
 
 /** Names for the subjects of a finding, which are known only after equal detections have been merged. */
@@ -46,6 +48,7 @@ type Optional =
   | 'obstacle'
   | 'guess'
   | 'isUnexplained'
+  | 'hasLoggedReason'
   | 'isHarmlessToOthers'
   | 'sinceMs'
   | 'isOlder'
@@ -71,15 +74,21 @@ export type Detection = Partial<Pick<Finding, Optional>> & {
   readonly covers?: readonly InstanceState[];
   /** For a cause: the instances whose failure it explains only if no dependency does. */
   readonly coversUnexplained?: readonly InstanceState[];
-  /** The detection is no cause itself: the instances that it `covers` fail because of this instance's cause. */
-  readonly leadsTo?: InstanceState;
+  /** For a cause: the observation is exact, but a fault in a dependency could produce it, too. */
+  readonly mayBeEffect?: boolean;
+  /** For a network fault: the nodes whose outgoing connections it hinders. */
+  readonly disconnects?: readonly NodeName[];
   /** For a cause: the fault may affect only this host, so an outage that has no other cause is doubtful. */
   readonly mayBeLocal?: boolean;
   /** For a recurring fault: the kind of cause that each episode has. */
   readonly episodeKind?: string;
-  /** For a symptom that is not linked to causes by dependencies: tests whether `cause` may explain it. */
-  readonly mayFollowFrom?: (cause: Finding) => boolean;
+  /** The title of the entry point that the detection is about. */
+  readonly entryPoint?: string;
+  /** For a symptom: the instances that should serve what fails. The graph looks for its causes from there. */
+  readonly servedBy?: readonly InstanceState[];
 };
+
+export type Detected = Detection & { readonly detector: Detector };
 
 /** Flags that tell other code how to treat a kind of finding. All are optional. */
 type Traits = {
@@ -90,6 +99,14 @@ type Traits = {
    * recovers, for example. Such a finding ranks as weaker evidence. Unrelated to systemd's transient units.
    */
   readonly isTransient?: true;
+  /** The fault is a measured wait or limit, which holds up the callers of its subjects. */
+  readonly delaysCallers?: true;
+  /** The fault slows requests down, but makes none fail at once. */
+  readonly onlyDelays?: true;
+  /** The cause is only a log record, so the symptom that it explains keeps the headline. */
+  readonly isQuotation?: true;
+  /** The symptom is what users get, so its causes rank before all others. */
+  readonly measuresUsers?: true;
   /** A unit or node is starting. That is not a fault, so incident reports omit it. */
   readonly isStarting?: true;
   /** The fault is intermittent and absent at the moment, so every present fault ranks before it. */
@@ -114,35 +131,32 @@ type Traits = {
   readonly notifyAfterMs?: number;
 };
 
-export type Detector = Traits & {
-  /** Public: appears in `status --json` and in the labels of metrics. */
+/** The public description of a kind of finding, from which docs/findings.md is generated. */
+export type Description = {
+  /** Appears in `status --json` and in the labels of metrics. */
   readonly kind: string;
-  /** The default is `cause`. */
-  readonly role?: FindingRole;
-  /** Runs in every evaluation, so it must be fast on a healthy cluster. `series` holds the recent faults. */
-  readonly detect: (cluster: ClusterHealth, series: readonly FaultSeries[]) => readonly Detection[];
-  /** The detections are only candidates: one counts if a failing instance or service is traced to it. */
-  readonly isCandidate?: true;
-  /** Each detection is about one instance, and equal ones are merged into one finding. */
-  readonly isPerInstance?: true;
-  /** Reads the log of one subject. That is expensive, so it is done only for detections that count. */
-  readonly inspect?: (
-    subject: Subject,
-    cluster: ClusterHealth,
-  ) => Pick<Finding, 'log' | 'obstacle' | 'guess'>;
-  /** The steps that could repair a cause, in addition to its `advice`, in any order. */
-  readonly steps?: (cause: Finding, cluster: Cluster) => readonly Proposal[];
-  /** Returns the step that starts one subject. If more units are down on its node, one step starts them all instead. */
-  readonly start?: (cause: Finding, cluster: Cluster, subject: Subject) => Proposal | undefined;
+  readonly title: string;
+  /** When the finding is reported, in one or two sentences. */
+  readonly condition: string;
 };
 
-/** The instances that can be a cause: they fail or are starting, and their node answers. */
-export const suspectInstances = oncePerCluster((cluster) =>
-  [...cluster.instances.values()].filter(
-    (instance) =>
-      (isUnhealthy(instance) || instance.verdict === 'starting') && !isOutOfReach(cluster, instance.node),
-  ),
-);
+export type Detector = Traits &
+  Description & {
+    /** The default is `cause`. */
+    readonly role?: FindingRole;
+    /** Runs in every evaluation, so it must be fast on a healthy cluster. `series` holds the recent faults. */
+    readonly detect: (cluster: ClusterHealth, series: readonly FaultSeries[]) => readonly Detection[];
+    /** The detections are only candidates: one counts if a failing instance or service is traced to it. */
+    readonly isCandidate?: true;
+    /** Each detection is about one instance, and equal ones are merged into one finding. */
+    readonly isPerInstance?: true;
+    /** Reads the log of one subject. That is expensive, so it is done only for detections that count. */
+    readonly inspect?: LogReader;
+    /** The steps that could repair a cause, in addition to its `advice`, in any order. */
+    readonly steps?: (cause: Finding, cluster: Cluster) => readonly Proposal[];
+    /** Returns the step that starts one subject. If more units are down on its node, one step starts them all instead. */
+    readonly start?: (cause: Finding, cluster: Cluster, subject: Subject) => Proposal | undefined;
+  };
 
 /** One way in which an instance can fail by itself. */
 type InstanceRule = Omit<Detector, 'detect'> & {
@@ -173,11 +187,11 @@ export const instanceDetector = ({ matches, ...rest }: InstanceRule): Detector =
 
 /** Makes a detector for a problem that the cluster has at most once. */
 export const singleDetector = (
-  kind: string,
+  description: Description,
   role: FindingRole,
   detect: (cluster: ClusterHealth) => Partial<Detection> | undefined | false,
 ): Detector => ({
-  kind,
+  ...description,
   role,
   detect: (cluster) => {
     const detection = detect(cluster);

@@ -4,13 +4,14 @@
  */
 
 import { instanceSubject } from '../../model/finding.ts';
-import { instancesAmong, oncePerCluster } from '../../model/lookup.ts';
+import { instancesAmong, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import { isActivating } from '../../model/unit.ts';
 import type { DiagnosedFault } from '../health/diagnostics.ts';
 import { diagnosedFaultOf, triesTo } from '../health/diagnostics.ts';
+import { filteredText } from '../reasons/host-text.ts';
 import { actionStep } from '../steps/proposal.ts';
-import type { Detector, Template } from './detector.ts';
-import { instanceDetector, suspectInstances } from './detector.ts';
+import type { Description, Detector, Template } from './detector.ts';
+import { instanceDetector } from './detector.ts';
 
 /** Returns a short description of the fault, and the manual step that fixes it. */
 const describe = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
@@ -48,19 +49,17 @@ const describe = (fault: DiagnosedFault): readonly [why: string, advice: Templat
   }
 };
 
-export const filteredText = (port: number): string => `port ${port} is filtered by a firewall`;
-
 const diagnosedFaults = oncePerCluster(
   (cluster) => new Map(suspectInstances(cluster).map((one) => [one, diagnosedFaultOf(one, cluster)])),
 );
 
-const detectorFor = (kind: DiagnosedFault['kind']): Detector =>
+const detectorFor = (description: Description & Pick<DiagnosedFault, 'kind'>): Detector =>
   instanceDetector({
-    kind,
+    ...description,
     isInferred: true,
     matches: (instance, cluster) => {
       const fault = diagnosedFaults(cluster).get(instance);
-      if (fault?.kind !== kind) return false;
+      if (fault?.kind !== description.kind) return false;
       const [why, advice] = describe(fault);
       // A firewall that blocks only this host, and no other node, harms no other service.
       const isHarmlessToOthers =
@@ -72,7 +71,11 @@ const detectorFor = (kind: DiagnosedFault['kind']): Detector =>
 
 export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
   {
-    ...detectorFor('port-held'),
+    ...detectorFor({
+      kind: 'port-held',
+      title: 'Port in use',
+      condition: 'A unit fails while another unit holds its port.',
+    }),
     hasUnitsDown: true,
     // Once the port is free, a unit on which systemd has given up still needs a start.
     steps: (cause, cluster) =>
@@ -80,9 +83,39 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
         .filter(({ unit }) => !isActivating(unit))
         .flatMap((instance) => actionStep(cause, cluster, 'rerun', instanceSubject(instance)) ?? []),
   },
-  { ...detectorFor('filtered'), isNetworkFault: true },
-  { ...detectorFor('no-name'), isNetworkFault: true },
-  detectorFor('loopback-only'),
-  { ...detectorFor('other-port'), suggestsUndo: true },
-  detectorFor('no-tasks'),
+  {
+    ...detectorFor({
+      kind: 'filtered',
+      title: 'Port filtered',
+      condition: 'A service listens and has no accept queue, but connections to it are dropped.',
+    }),
+    isNetworkFault: true,
+  },
+  {
+    ...detectorFor({
+      kind: 'no-name',
+      title: 'Name does not resolve',
+      condition:
+        'The node of a failing instance cannot resolve the name of a peer, although another node can.',
+    }),
+    isNetworkFault: true,
+  },
+  detectorFor({
+    kind: 'loopback-only',
+    title: 'Listens on loopback only',
+    condition: 'A check cannot connect, and the port is bound only to a loopback address.',
+  }),
+  {
+    ...detectorFor({
+      kind: 'other-port',
+      title: 'Listens on another port',
+      condition: 'A check is refused, and the unit listens on a different port.',
+    }),
+    suggestsUndo: true,
+  },
+  detectorFor({
+    kind: 'no-tasks',
+    title: 'Task limit reached',
+    condition: 'A failing unit has as many tasks as TasksMax allows.',
+  }),
 ];

@@ -3,41 +3,17 @@
  * explains the services that still run on it, and their dependents. A unit that has failed on it is a separate cause.
  */
 
-import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
+import type { ClusterHealth, NodeState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { instanceAt, membersOf } from '../../model/lookup.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import { groupsOf } from '../../model/pick.ts';
-import { hardClosure } from '../../model/topology/graph.ts';
-import { exitedWithError, isUp } from '../../model/unit.ts';
-import { takesNoWrites } from '../health/host-faults.ts';
+import { runsOnFaultyDisk, takesNoWrites } from '../health/host-faults.ts';
 import { reasonText } from '../reasons/text.ts';
 import { diskObstacle } from '../steps/obstacles.ts';
 import type { Detection, Detector } from './detector.ts';
-import { suspectInstances } from './detector.ts';
 
 /** A disk that is shared by more services than this is reported as a fault of the node. */
 const NAMED_SERVICES_MAX = 2;
-
-/** The instance still runs, and keeps its data on a disk that accepts no writes. */
-const runsOnFaultyDisk = ({ verdict, reason, unit }: InstanceState): boolean =>
-  reason?.kind === 'host' && takesNoWrites(reason.fault) && (verdict === 'degraded' || isUp(unit));
-
-/** Finds a dependency on a faulty disk: the member on the same node, the leader, or any if all are affected. */
-const dependencyOnFaultyDisk = (
-  instance: InstanceState,
-  cluster: ClusterHealth,
-): InstanceState | undefined => {
-  const { service, node, verdict, unit } = instance;
-  // The disk of another service neither kills nor stops a unit.
-  if (verdict !== 'degraded' && !(unit && exitedWithError(unit))) return undefined;
-  return hardClosure(cluster.topology, service).flatMap((name) => {
-    const members = membersOf(cluster, name);
-    const affected = members.filter(runsOnFaultyDisk);
-    return affected.filter(
-      (one) => one.node === node || one.raft === 'leader' || affected.length === members.length,
-    );
-  })[0];
-};
 
 /** A node's faulty disks with the instances `running` on them. With `blamesInstances`, those are the subjects. */
 const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHealth) => {
@@ -62,6 +38,8 @@ const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHe
 
 export const disk: Detector = {
   kind: 'disk',
+  title: 'Disk accepts no writes',
+  condition: 'A file system is full, out of inodes or unexpectedly read-only.',
   detect: (cluster) => {
     const disks = [...cluster.nodes.values()].flatMap((node) => faultyDisksOn(node, cluster));
     const alike = groupsOf(disks, ({ fault, running, blamesInstances }) =>
@@ -75,10 +53,6 @@ export const disk: Detector = {
         subjects: covers.map(instanceSubject),
         services: covers.map(({ service }) => service),
         covers,
-        coversUnexplained: suspectInstances(cluster).filter((instance) => {
-          const dependency = dependencyOnFaultyDisk(instance, cluster);
-          return dependency !== undefined && covers.includes(dependency);
-        }),
         reason,
         // A restart frees no space, and the service may fail to start on a full disk.
         advice: ({ nodes }) => `${diskObstacle(reason)?.first}: ${nodes}`,

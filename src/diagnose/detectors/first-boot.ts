@@ -9,7 +9,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, NodeState, StepState } from '../../model/cluster.ts';
 import { type Finding, instanceSubject, stepSubject, subjectWord } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isSymptomStep } from '../../model/lookup.ts';
+import { instanceAt, isSymptomStep, suspectInstances } from '../../model/lookup.ts';
 import { type Group, groupsOf, unanimous } from '../../model/pick.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
@@ -18,10 +18,10 @@ import type { Service, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
 import { joined } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
+import { readFailureLog } from '../signals/log-errors.ts';
 import { actionStep, type Proposal } from '../steps/proposal.ts';
+import { rerunFailed } from '../steps/rerun.ts';
 import type { Detection, Detector, Template } from './detector.ts';
-import { suspectInstances } from './detector.ts';
-import { readFailureLog, rerunFailed } from './units.ts';
 
 type StepOnNode = { readonly step: StepState; readonly node: NodeName };
 
@@ -78,6 +78,8 @@ const stepsIn = (cluster: ClusterHealth, state: StepState['state']): readonly Gr
 /** Reports one cause for each failed step, on however many nodes. A step whose service is down is only a symptom. */
 export const failedStep: Detector = {
   kind: 'step',
+  title: 'Boot step failed',
+  condition: 'A one-shot unit that sets up a service has failed.',
   hasUnitsDown: true,
   detect: (cluster) => stepsIn(cluster, 'failed').map((same) => describeFailure(same, cluster)),
   inspect: readFailureLog,
@@ -109,6 +111,8 @@ const hasFailedStep = ({ nodes }: ClusterHealth): boolean =>
 /** Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed. */
 export const lateStep: Detector = {
   kind: 'late-step',
+  title: 'Boot step is late',
+  condition: 'A boot step has run for much longer than expected, and no step of a service has failed.',
   detect: (cluster) => (hasFailedStep(cluster) ? [] : stepsIn(cluster, 'late').map(describeLateness)),
   inspect: readFailureLog,
   steps: rerunIfHanging,
@@ -143,6 +147,8 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
 /** Reports everything that was left behind as one cause, which a start of each node's boot target repairs. */
 export const leftBehind: Detector = {
   kind: 'left-behind',
+  title: 'Stopped with a dependency',
+  condition: 'A unit was stopped with one that it requires, and only that one was started again.',
   isInferred: true,
   hasUnitsDown: true,
   needsOnlyStart: true,

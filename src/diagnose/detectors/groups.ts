@@ -94,11 +94,27 @@ const recentRivals = ({ services, topology }: ClusterHealth): readonly Detection
   });
 
 export const GROUP_DETECTORS: readonly Detector[] = [
-  { kind: 'split', isGroupFault: true, isCandidate: true, detect: disputes, steps: disputeSteps },
-  { kind: 'failover', role: 'anomaly', detect: recentRivals },
+  {
+    kind: 'split',
+    title: 'Group is split',
+    condition: 'Several members claim to lead, or they report different sizes of their group.',
+    isGroupFault: true,
+    isCandidate: true,
+    detect: disputes,
+    steps: disputeSteps,
+  },
+  {
+    kind: 'failover',
+    title: 'Possible failover',
+    condition: 'Several members claim to be the primary, but only since a moment ago.',
+    role: 'anomaly',
+    detect: recentRivals,
+  },
   {
     // This is the fallback cause for a service that fails while none of its members is at fault.
     kind: 'no-leader',
+    title: 'Group has no leader',
+    condition: 'A replicated service fails, although none of its members has a fault.',
     isTransient: true,
     isGroupFault: true,
     isCandidate: true,

@@ -3,22 +3,23 @@
 import type { Finding, Grade } from '../../model/finding.ts';
 import { backendServers } from './backends.ts';
 import { certificate } from './certificate.ts';
-import type { Detector } from './detector.ts';
+import type { Description, Detector } from './detector.ts';
 import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
 import { disk } from './disk.ts';
 import { failedStep, lateStep, leftBehind } from './first-boot.ts';
 import { GROUP_DETECTORS } from './groups.ts';
 import { INSIDE_DETECTORS } from './inside.ts';
+import { LIMIT_DETECTORS } from './limits.ts';
 import { localFault } from './local-faults.ts';
-import { logErrors } from './log-errors.ts';
+import { logErrors, loggedCause } from './log-errors.ts';
 import { NETWORK_DETECTORS } from './network.ts';
 import { NODE_DETECTORS } from './nodes.ts';
 import { PROGRESS_DETECTORS } from './progress.ts';
-import { stalledService } from './queues.ts';
 import { recurring } from './recurring.ts';
 import { REQUEST_DETECTORS } from './requests.ts';
 import { CHECK_DETECTORS, PROCESS_DETECTORS } from './running.ts';
 import { serviceLoss } from './service-loss.ts';
+import { stalledService } from './stalls.ts';
 import { TRAFFIC_DETECTORS } from './traffic.ts';
 import { UNIT_DETECTORS } from './units.ts';
 import { NOTICE_DETECTORS, WARNING_DETECTORS } from './warnings.ts';
@@ -40,8 +41,10 @@ export const DETECTORS: readonly Detector[] = [
   failedStep,
   lateStep,
   ...GROUP_DETECTORS,
-  stalledService,
   ...INSIDE_DETECTORS,
+  ...LIMIT_DETECTORS,
+  stalledService,
+  loggedCause,
   ...CHECK_DETECTORS,
   recurring,
   serviceLoss,
@@ -57,21 +60,9 @@ export const DETECTORS: readonly Detector[] = [
 const BY_KIND = new Map(DETECTORS.map((detector) => [detector.kind, detector]));
 
 /** Returns a finding's detector. Callers should branch on its flags (`Traits`), and never on the finding's kind. */
-export const detectorOf = ({ kind }: Pick<Finding, 'kind'>): Omit<Detector, 'kind' | 'detect'> =>
+export const detectorOf = ({ kind }: Pick<Finding, 'kind'>): Omit<Detector, keyof Description | 'detect'> =>
   BY_KIND.get(kind) ?? {};
 
 /** Returns `seen` if a node or a check reported the problem, and `inferred` if it follows from several facts. */
 export const gradeOf = (finding: Finding): Exclude<Grade, 'guessed'> =>
   detectorOf(finding).isInferred ? 'inferred' : 'seen';
-
-/**
- * Whether `one` is merely a sign of `other`: `one` is transient, such as a failing check, and `other` is a definite
- * fault that shares a service and a node with it.
- */
-export const isPartOf = (one: FaultScope, other: FaultScope): boolean =>
-  detectorOf(one).isTransient === true &&
-  detectorOf(other).isTransient !== true &&
-  one.services.some((name) => other.services.includes(name)) &&
-  one.nodes.some((name) => other.nodes.includes(name));
-
-type FaultScope = Pick<Finding, 'kind' | 'nodes' | 'services'>;

@@ -13,10 +13,9 @@ import { onNodes } from '../../model/text/name-lists.ts';
 import { dependentsOf, isHard, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { failingChecks } from '../health/diagnostics.ts';
-import { SLOW_LINK } from '../reasons/host-text.ts';
+import { OTHERS_MAY_SEE, SLOW_LINK } from '../reasons/host-text.ts';
 import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
-import { OTHERS_MAY_SEE } from './nodes.ts';
 
 /** The values that the texts about one fault can mention. */
 type Scope = {
@@ -156,6 +155,8 @@ const impactOf = (service: Scope['service'], { topology, services }: ClusterHeal
 /** Reports one cause for each kind of local fault, however many services it hides. */
 export const localFault: Detector = {
   kind: 'this-end',
+  title: 'Fault on the console host',
+  condition: 'A problem of this host, such as name resolution or a missing CA, keeps checks from running.',
   isInferred: true,
   detect: (cluster) => {
     // A node that answers no check at all is a cause of its own.

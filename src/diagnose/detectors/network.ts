@@ -3,14 +3,12 @@
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instancesAmong } from '../../model/lookup.ts';
+import { instanceAt, instancesAmong, suspectInstances } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { isOpenAt, mayLackPartner, unitDiagnosticsOf, unreachedBy } from '../health/diagnostics.ts';
-import { hostFaultText } from '../reasons/host-text.ts';
+import { isOpenAt, unitDiagnosticsOf, unreachedBy } from '../health/diagnostics.ts';
+import { filteredText, hostFaultText } from '../reasons/host-text.ts';
 import { tryRestart } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
-import { suspectInstances } from './detector.ts';
-import { filteredText } from './diagnosed.ts';
 
 /** Connections from a node to an instance that get no answer. */
 type FailingFlow = {
@@ -54,8 +52,13 @@ const endsOf = ({ from, to }: FailingFlow): readonly NodeName[] => [to.node, fro
 const isOneService = (flows: readonly FailingFlow[]): boolean =>
   new Set(flows.map(({ to }) => to.service)).size === 1 && !flows.some(({ isWholeNode }) => isWholeNode);
 
+/** One member of a group cannot reach several others, which do reach each other. */
+const isLoneMember = (node: NodeName, flows: readonly FailingFlow[], cluster: ClusterHealth): boolean =>
+  new Set(flows.map(({ to }) => to.node)).size > 1 &&
+  flows.every(({ from, to: { service } }) => from === node && instanceAt(cluster, { service, node }));
+
 /** Groups the flows greedily by the node that occurs in most of them. In a tie, the destination is blamed. */
-const cutsAmong = (flows: readonly FailingFlow[]): readonly Cut[] => {
+const cutsAmong = (flows: readonly FailingFlow[], cluster: ClusterHealth): readonly Cut[] => {
   const ends = [...flows.map(({ to }) => to.node), ...flows.map(({ from }) => from)];
   const [commonest] = [...Map.groupBy(ends, (node) => node)].toSorted(([, a], [, b]) => b.length - a.length);
   if (commonest === undefined) return [];
@@ -64,14 +67,17 @@ const cutsAmong = (flows: readonly FailingFlow[]): readonly Cut[] => {
   const rest = flows.filter((flow) => !own.includes(flow));
   if (rest.length > 0 && isOneService(flows)) return [{ node, flows, isSingleService: true }];
   const isBothWays = own.some(({ from }) => from === node) && own.some(({ to }) => to.node === node);
-  return [{ node, flows: own, isSingleService: isOneService(own) && !isBothWays }, ...cutsAmong(rest)];
+  return [
+    {
+      node,
+      flows: own,
+      isSingleService: isOneService(own) && !isBothWays && !isLoneMember(node, own, cluster),
+    },
+    ...cutsAmong(rest, cluster),
+  ];
 };
 
 const distinct = (nodes: readonly NodeName[]): readonly NodeName[] => [...new Set(nodes)].toSorted();
-
-/** The instances on these nodes whose checks may fail because they cannot reach a partner. */
-const victimsOn = (nodes: readonly NodeName[], cluster: ClusterHealth): readonly InstanceState[] =>
-  suspectInstances(cluster).filter((instance) => nodes.includes(instance.node) && mayLackPartner(instance));
 
 const checkFirewall = (blamed: readonly NodeName[], others: readonly NodeName[]): string =>
   others.some((node) => blamed.includes(node))
@@ -86,7 +92,7 @@ const describeCut = ({ node, flows, isSingleService }: Cut, cluster: ClusterHeal
     return {
       subjects: [nodeSubject(node)],
       covers,
-      coversUnexplained: victimsOn([node, ...callers], cluster),
+      disconnects: [node, ...callers],
       sinceMs: Math.min(...covers.map(({ sinceMs }) => sinceMs)),
       priority: 'node-lost',
       why: `no connections between it and ${listNodes(others)}`,
@@ -99,7 +105,7 @@ const describeCut = ({ node, flows, isSingleService }: Cut, cluster: ClusterHeal
   return {
     subjects: covers.map(instanceSubject),
     covers,
-    coversUnexplained: victimsOn(callers, cluster),
+    disconnects: callers,
     advice: checkFirewall(distinct(covers.map((instance) => instance.node)), callers),
     ...(isFiltered
       ? { why: filteredText(port), obstacle: filteredText(port) }
@@ -114,7 +120,7 @@ const slowLinks = (cluster: ClusterHealth): readonly Detection[] =>
     if (fault === undefined || overdue !== undefined) return [];
     return {
       subjects: [nodeSubject(name)],
-      coversUnexplained: victimsOn([name], cluster),
+      disconnects: [name],
       why: hostFaultText(fault),
       summary: `The link to ${name} is slow.`,
       impact: 'Requests to that node may time out.',
@@ -125,12 +131,15 @@ const slowLinks = (cluster: ClusterHealth): readonly Detection[] =>
 export const NETWORK_DETECTORS: readonly Detector[] = [
   {
     kind: 'cut',
+    title: 'Network partition',
+    condition: 'Connections from one node to a service on another get no response.',
     isNetworkFault: true,
     isInferred: true,
     detect: (cluster) =>
-      cutsAmong(suspectInstances(cluster).flatMap((instance) => failingFlowsOf(instance, cluster))).map(
-        (cut) => describeCut(cut, cluster),
-      ),
+      cutsAmong(
+        suspectInstances(cluster).flatMap((instance) => failingFlowsOf(instance, cluster)),
+        cluster,
+      ).map((cut) => describeCut(cut, cluster)),
     // A hung server with a full accept queue looks like a firewall until its node's diagnostics arrive.
     steps: (cause, cluster) =>
       tryRestart(
@@ -141,5 +150,11 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
         ),
       ),
   },
-  { kind: 'slow-link', isNetworkFault: true, detect: slowLinks },
+  {
+    kind: 'slow-link',
+    title: 'Slow link',
+    condition: 'The ssh connections of a node have a long round trip.',
+    isNetworkFault: true,
+    detect: slowLinks,
+  },
 ];

@@ -15,13 +15,10 @@ import { allNodes, onNodes } from '../../model/text/name-lists.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import { tightestQuorum } from '../health/rollup.ts';
-import { hostFaultText, SLOW_LINK } from '../reasons/host-text.ts';
+import { hostFaultText, OTHERS_MAY_SEE, SLOW_LINK } from '../reasons/host-text.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
-
-/** Replaces the impact on users when this host cannot observe it. */
-export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
 
 /** The part of a detection that blames these nodes for the state of everything on them. */
 const blameNodes = (nodes: readonly NodeState[], cluster: ClusterHealth) => ({
@@ -190,7 +187,29 @@ const unansweredSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] 
 };
 
 export const NODE_DETECTORS: readonly Detector[] = [
-  { kind: 'unreachable', hidesInstances: true, notifyAfterMs: 5000, detect: unreachable },
-  { kind: 'booting', isStarting: true, isInferred: true, detect: booting },
-  { kind: 'path', isNetworkFault: true, isInferred: true, detect: unanswered, steps: unansweredSteps },
+  {
+    kind: 'unreachable',
+    title: 'Node unreachable',
+    condition: 'Neither the checks nor ssh get any response from a node.',
+    hidesInstances: true,
+    notifyAfterMs: 5000,
+    detect: unreachable,
+  },
+  {
+    kind: 'booting',
+    title: 'Node booting or shutting down',
+    condition: 'A node refuses all connections, including ssh.',
+    isStarting: true,
+    isInferred: true,
+    detect: booting,
+  },
+  {
+    kind: 'path',
+    title: 'No check answered in time',
+    condition: 'A node answers ssh and its units are active, but all its checks time out.',
+    isNetworkFault: true,
+    isInferred: true,
+    detect: unanswered,
+    steps: unansweredSteps,
+  },
 ];

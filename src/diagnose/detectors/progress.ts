@@ -200,12 +200,53 @@ export const watchedServices = (cluster: ClusterHealth): readonly Service[] =>
   mainServices(cluster.topology).filter(({ name }) => membersOf(cluster, name).length > 0);
 
 export const PROGRESS_DETECTORS: readonly Detector[] = [
-  singleDetector('not-installed', 'symptom', notInstalled),
-  singleDetector('starting-up', 'symptom', startingUp),
-  singleDetector('no-ssh', 'symptom', unreadableNodes),
-  singleDetector('no-data', 'symptom', missingData),
-  singleDetector('unconfirmed', 'warning', (cluster) => {
-    const summary = pendingText(cluster);
-    return summary !== undefined && { verdict: 'unknown', priority: 'unconfirmed', summary };
-  }),
+  singleDetector(
+    {
+      kind: 'not-installed',
+      title: 'Topology does not fit',
+      condition: 'No unit of the topology exists on any node.',
+    },
+    'symptom',
+    notInstalled,
+  ),
+  singleDetector(
+    {
+      kind: 'starting-up',
+      title: 'Services are starting',
+      condition: 'At least one service is starting or late.',
+    },
+    'symptom',
+    startingUp,
+  ),
+  singleDetector(
+    {
+      kind: 'no-ssh',
+      title: 'Node cannot be read',
+      condition: 'ssh to a node fails, and no check shows its state.',
+    },
+    'symptom',
+    unreadableNodes,
+  ),
+  singleDetector(
+    {
+      kind: 'no-data',
+      title: 'Data missing',
+      condition: 'The state of a service or a node is unknown or outdated.',
+    },
+    'symptom',
+    missingData,
+  ),
+  singleDetector(
+    {
+      kind: 'unconfirmed',
+      title: 'Health not confirmed',
+      condition:
+        'Nothing has failed, but the first checks or the first reading of the logs are not complete.',
+    },
+    'warning',
+    (cluster) => {
+      const summary = pendingText(cluster);
+      return summary !== undefined && { verdict: 'unknown', priority: 'unconfirmed', summary };
+    },
+  ),
 ];

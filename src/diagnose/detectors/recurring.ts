@@ -1,7 +1,7 @@
 /**
  * Detects intermittent faults: a unit that crashes repeatedly, a unit or node that somebody keeps restarting, and any
  * other cause of which earlier evaluations have counted several episodes. The fault remains one cause between its
- * episodes, so the verdict does not flicker. During an episode, `link/link.ts` joins it with the present cause.
+ * episodes, so the verdict does not flicker. During an episode, `link/recurrence.ts` joins it with the present cause.
  */
 
 import { ourTimeAt } from '../../facts/node-clock.ts';
@@ -128,6 +128,9 @@ const describe = (series: FaultSeries, cluster: ClusterHealth): Detection => {
 
 export const recurring: Detector = {
   kind: 'recurring',
+  title: 'Intermittent fault',
+  condition:
+    'A crash, a restart, a reboot or another cause has occurred at least three times in short succession.',
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {

@@ -4,37 +4,23 @@
  */
 
 import { namedFault } from '../../facts/answer.ts';
-import { bestErrorMessage } from '../../logs/deciding-line.ts';
-import { newRecordsAt } from '../../logs/new-lines.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { instanceSubject, UNRELATED_MS } from '../../model/finding.ts';
-import { instancesAmong, isSystemdSilent, membersOf, unhealthySince } from '../../model/lookup.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { instancesAmong, isSystemdSilent, suspectInstances } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { allDependencies, serviceTitle } from '../../model/topology/graph.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
 import { showsOwnFault } from '../health/blocked.ts';
 import { isLostPage, isRefusal } from '../health/check-verdict.ts';
 import { failingFronts } from '../health/front-checks.ts';
+import { readRunningLog } from '../signals/log-errors.ts';
 import { withObstacles } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { actionStep, instancesText, manualStep, manualStepOn, tryRestart } from '../steps/proposal.ts';
 import type { Detector } from './detector.ts';
-import { instanceDetector, suspectInstances } from './detector.ts';
-
-/** The most relevant new error that the instance has logged since it became unhealthy. */
-export const readRunningLog: NonNullable<Detector['inspect']> = (subject, cluster) => {
-  const [instance] = instancesAmong(cluster, [subject]);
-  if (instance === undefined) return {};
-  const records = newRecordsAt(
-    cluster.facts,
-    instance.node,
-    instance.unit?.unit ?? '',
-    unhealthySince(instance),
-  );
-  return { log: bestErrorMessage(records) };
-};
+import { instanceDetector } from './detector.ts';
 
 /** The remedy for a known fault, which takes the place of a restart; undefined if there is none. */
 const remedyFor = ({ reason, unit }: InstanceState): string | undefined => {
@@ -70,16 +56,12 @@ const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string
   return failing.length > 1 ? link.failure.detail : undefined;
 };
 
-/** Finds a dependency with an internal fault, such as a database lock, that may explain the failing pages. */
-const faultBehind = (instance: InstanceState, cluster: ClusterHealth): InstanceState | undefined =>
-  (failingFronts(instance).length > 0 ? allDependencies(cluster.topology, instance.service) : [])
-    .flatMap((name) => membersOf(cluster, name))
-    .find((one) => one.reason?.kind === 'inside' && instance.sinceMs - one.sinceMs < UNRELATED_MS);
-
 /** These faults are certain, so `DETECTORS` lists them before a full disk or a firewall. */
 export const PROCESS_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'duplicate',
+    title: 'Service runs more than once',
+    condition: 'A service that must run on one node is active on several.',
     matches: ({ service, reason }, { topology }) =>
       reason?.kind === 'duplicate' && {
         priority: 'split-brain',
@@ -91,6 +73,8 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'process',
+    title: 'Main process stuck',
+    condition: 'The main process of an active unit is suspended, frozen or out of file descriptors.',
     matches: ({ reason }) => {
       const ownReason = reason?.kind === 'units' ? reason.first.because : reason;
       return ownReason?.kind === 'process' && { variant: ownReason.fault };
@@ -108,6 +92,8 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
 export const CHECK_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'shut-out',
+    title: 'New connections rejected',
+    condition: 'A service answers on an old connection or from its own node, but not on a new one from here.',
     isNetworkFault: true,
     isInferred: true,
     matches: ({ reason, checks }, { facts }) => {
@@ -131,6 +117,8 @@ export const CHECK_DETECTORS: readonly Detector[] = [
   instanceDetector({
     // A proxy reports that its servers fail. A restart would only drop the connections to its other backends.
     kind: 'backend',
+    title: 'Backend fails',
+    condition: 'A proxy runs, but its page fails or one of its backends has no server.',
     isTransient: true,
     matches: (instance, cluster) => {
       const { reason, lost } = failingFronts(instance)[0] ?? {};
@@ -139,7 +127,7 @@ export const CHECK_DETECTORS: readonly Detector[] = [
       return {
         reason,
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
-        leadsTo: faultBehind(instance, cluster),
+        mayBeEffect: true,
         // A load balancer's status table or log says why a backend is down. A failing page gives no reason.
         isUnexplained: reason.kind !== 'answer' || isRefusal(reason),
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
@@ -149,6 +137,8 @@ export const CHECK_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'slow',
+    title: 'Check is slow',
+    condition: 'Several answers in a row exceed the latency limit of a check.',
     isTransient: true,
     notifyAfterMs: 30_000,
     matches: ({ reason }) => reason?.kind === 'slow' && { isUnexplained: true },
@@ -157,12 +147,13 @@ export const CHECK_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'unhealthy',
+    title: 'Check fails',
+    condition: 'An instance fails, and no other finding explains that.',
     isTransient: true,
     matches: (instance, cluster) => {
       const obstacle = rescueObstacle(instance, cluster);
       const isExplained = obstacle !== undefined || namedFault(instance.reason) || showsOwnFault(instance);
-      const leadsTo = isExplained ? undefined : faultBehind(instance, cluster);
-      return { obstacle, isUnexplained: !isExplained, leadsTo };
+      return { obstacle, isUnexplained: !isExplained };
     },
     inspect: readRunningLog,
     steps: restartSteps,

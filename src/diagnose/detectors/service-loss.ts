@@ -19,8 +19,8 @@ import { frontFailingEverywhere, hasHangingPages } from '../health/front-checks.
 import { concurrentLeadersOf } from '../health/split.ts';
 import { concurrentLeadersSentence } from '../reasons/group-text.ts';
 import { commonReason, reasonText, shortText, soleCheckReason, steadyReason } from '../reasons/text.ts';
+import { doRequestsWork } from '../signals/entry-points.ts';
 import type { Detection, Detector, Template } from './detector.ts';
-import { doRequestsWork } from './requests.ts';
 
 type Description = Omit<Detection, 'subjects'>;
 
@@ -126,6 +126,8 @@ const describe = (service: ServiceState, cluster: ClusterHealth): Description =>
 
 export const serviceLoss: Detector = {
   kind: 'service',
+  title: 'Service impaired',
+  condition: 'A service as a whole is down, degraded or blocked, for example because it has lost its quorum.',
   role: 'symptom',
   detect: (cluster) =>
     [...cluster.services.values()]

@@ -5,184 +5,45 @@
 
 import { isServerError } from '../../logs/access/outcome.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
-import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import { instanceSubject, UNRELATED_MS } from '../../model/finding.ts';
-import { instanceAt, isLinkUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
-import { formatClock, formatRate, formatShare, plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
-import { allDependencies, isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import type { ClusterHealth } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { formatClock, formatRate, formatShare } from '../../model/text/durations.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
+import type { FailingRequests } from '../signals/requests.ts';
+import {
+  failingRequests,
+  failingRequestsText,
+  failuresText,
+  instanceTraffic,
+  isOnlySlow,
+  OUTAGE_SHARE,
+  trafficByService,
+} from '../signals/requests.ts';
 import { readLog } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
-/** A service counts as down if at least this share (0 to 1) of its requests fails. */
-export const OUTAGE_SHARE = 0.25;
 /** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
 const BEGINNING_SHARE = 0.05;
 /** From this share on, the failures of a single client replace "healthy", although they raise no alarm. */
 const MOST_REQUESTS = 0.5;
-const MAX_NAMED_PATHS = 2;
-
-type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
-
-/** The traffic of each instance that logs requests, on the nodes that can be read. */
-export const instanceTraffic = oncePerCluster((cluster): readonly InstanceTraffic[] =>
-  [...cluster.nodes.keys()].flatMap((node) =>
-    ((isLinkUp(cluster, node) && cluster.facts.traffic.get(node)) || []).flatMap((traffic) => {
-      const service = serviceAt(cluster, node, traffic.unit)?.name ?? '';
-      const instance = instanceAt(cluster, { service, node });
-      return instance ? { ...traffic, instance } : [];
-    }),
-  ),
-);
-
-const trafficByService = (cluster: ClusterHealth) =>
-  Map.groupBy(instanceTraffic(cluster), ({ instance }) => instance.service);
-
-/** The share of failed requests on all these instances together. */
-export const failedShareOf = (all: readonly Pick<UnitTraffic, 'perSecond' | 'failedShare'>[]): number => {
-  // During a hang, few requests are logged, and none may be recent.
-  const weights = all.map(({ perSecond }) => Math.max(perSecond, 0.01));
-  const failed = all.reduce((sum, { failedShare }, at) => sum + failedShare * (weights[at] ?? 0), 0);
-  return failed / (weights.reduce((sum, weight) => sum + weight, 0) || 1);
-};
-
-/** The failing requests of one service. `share` is that of all its instances together. */
-export type FailingRequests = {
-  readonly service: ServiceName;
-  readonly share: number;
-  readonly sinceMs: number;
-  readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
-};
-
-const worksSomewhere = (path: string, all: readonly UnitTraffic[]): boolean =>
-  all.some(({ workingPaths }) => workingPaths.includes(path));
-
-/** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
-const isOutage = (
-  { standing, path, outcome }: RequestFailure,
-  own: UnitTraffic,
-  all: readonly UnitTraffic[],
-): boolean => {
-  if (standing === 'suspected' || standing === 'extra') return false;
-  // A client closes the connection after every long poll.
-  const minShare = outcome === 'abandoned' ? 0.9 : OUTAGE_SHARE;
-  if (standing === 'new' || (standing === 'always' && own.failedShare >= minShare)) return true;
-  return worksSomewhere(
-    path,
-    all.filter((other) => other !== own),
-  );
-};
-
-/** Whether `proxy` only passes on the failures of `server`. If no dependency is known, the smaller one is the proxy. */
-const isBehind = (server: FailingRequests, proxy: FailingRequests, cluster: ClusterHealth): boolean => {
-  const calls = (from: FailingRequests, to: FailingRequests): boolean =>
-    allDependencies(cluster.topology, from.service).includes(to.service);
-  if (server.share <= proxy.share / 2 || calls(server, proxy)) return false;
-  const hasSamePath = server.failures.some(({ path }) => proxy.failures.some((one) => one.path === path));
-  const isLarger = membersOf(cluster, server.service).length > membersOf(cluster, proxy.service).length;
-  return calls(proxy, server) || (hasSamePath && isLarger);
-};
-
-/** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
-export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
-  const failing = [...trafficByService(cluster)].flatMap(([service, all]): FailingRequests | [] => {
-    const failures = all.flatMap((own) =>
-      own.failures
-        .filter((one) => isOutage(one, own, all))
-        .map((one) => ({
-          ...one,
-          instance: own.instance,
-          hasNeverWorked: one.hasNeverWorked && !worksSomewhere(one.path, all),
-        })),
-    );
-    const sinceMs = Math.min(...failures.map((one) => one.sinceMs));
-    return failures.length === 0 ? [] : { service, share: failedShareOf(all), sinceMs, failures };
-  });
-  return failing
-    .filter((proxy) => !failing.some((server) => isBehind(server, proxy, cluster)))
-    .toSorted((one, other) => other.share - one.share);
-});
-
-/** Whether the outcome means that something has not answered in time. */
-export const isTimeout = ({ outcome }: RequestFailure): boolean =>
-  ['abandoned', '504', 'slow'].includes(outcome);
-
-/** What one path does and what several do, for the outcomes that are no plain status. */
-const PREDICATES: ReadonlyMap<string, readonly [singular: string, plural: string]> = new Map([
-  ['slow', ['is slow', 'are slow']],
-  ['504', ['times out (504)', 'time out (504)']],
-  ['abandoned', ['times out (clients give up)', 'time out (clients give up)']],
-  ['cut', ['breaks off during the response', 'break off during the response']],
-]);
-
-/**
- * "/checkout returns 502", "/cart and /checkout time out (504)". Any visitor can put a path into a log, so one that has
- * never worked is not named.
- */
-const failuresText = (failures: readonly RequestFailure[]): string => {
-  const ranked = failures.toSorted((one, other) => other.count - one.count);
-  const { outcome = '' } = ranked[0] ?? {};
-  const [singular, verb] = PREDICATES.get(outcome) ?? [`returns ${outcome}`, `return ${outcome}`];
-  const paths = [...new Set(ranked.flatMap(({ path, hasNeverWorked }) => (!hasNeverWorked && path) || []))];
-  if (paths.length === 0)
-    return `${ranked.some(({ hasNeverWorked }) => hasNeverWorked) ? 'unfamiliar' : 'several'} paths ${verb}`;
-  const more =
-    paths.length > MAX_NAMED_PATHS ? ` and ${plural(paths.length - MAX_NAMED_PATHS, 'more path')}` : '';
-  const named = paths.slice(0, MAX_NAMED_PATHS).join(more ? ', ' : ' and ');
-  return `${named}${more} ${paths.length === 1 ? singular : verb}`;
-};
-
-const isOnlySlow = ({ failures }: FailingRequests): boolean =>
-  failures.every(({ outcome }) => outcome === 'slow');
-
-/** "48 % of requests fail since 14:02: /checkout returns 502 (nginx on node02)". */
-export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHealth): string => {
-  const { service, share, sinceMs, failures } = failing;
-  const since = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
-  const nodes = [...new Set(failures.map(({ instance }) => instance.node))];
-  const where = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
-  const what = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
-  const earlier = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
-  return `${what} since ${since}${earlier}: ${failuresText(failures)} (${where})`;
-};
-
-/** Says that the service that users call answers its requests; undefined if no access log shows that. */
-export const trafficText = (cluster: ClusterHealth): string | undefined => {
-  const levelOf = (name: ServiceName): number => serviceByName(cluster.topology, name)?.level ?? 0;
-  const [front] = [...trafficByService(cluster)]
-    .map(([service, all]) => ({ service, all, perSecond: all.reduce((sum, one) => sum + one.perSecond, 0) }))
-    .toSorted((one, other) => levelOf(other.service) - levelOf(one.service));
-  // Requests that hang are not logged, so success is claimed only if no instance has failures or has stopped logging.
-  const isDoubtful = instanceTraffic(cluster).some(({ failures, silence }) => failures.length > 0 || silence);
-  if (front?.all.some(({ isIncomplete, singleClientShare }) => isIncomplete || singleClientShare))
-    return undefined;
-  if (!front?.perSecond || isDoubtful || failedShareOf(front.all) >= 0.01) return undefined;
-  const title = serviceTitle(cluster.topology, front.service);
-  return `${title} answers ${formatRate(front.perSecond)} requests a second without server errors.`;
-};
 
 const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Detection => {
   const { share, sinceMs, failures } = failing;
+  const label = isOnlySlow(failing) ? 'slow' : 'errors';
   const instances = [...new Set(failures.map(({ instance }) => instance))];
   return {
     subjects: instances.map(instanceSubject),
     verdict: share >= OUTAGE_SHARE && !isOnlySlow(failing) ? 'down' : 'degraded',
     priority: 'no-contact',
     summary: `${failingRequestsText(failing, cluster)}.`,
-    reason: { kind: 'warning', text: `${formatShare(share)} errors`, label: 'errors' },
+    reason: { kind: 'warning', text: `${formatShare(share)} ${label}`, label },
     advice: readLog(instances),
     isUnexplained: true,
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
     changed: { fromMs: sinceMs - 10_000, toMs: sinceMs },
-    // A failed backup job explains no outage. Neither does a fault that began long before the requests failed.
-    mayFollowFrom: (cause) =>
-      !cause.inMaintenance &&
-      !isSystemOrJob(serviceByName(cluster.topology, cause.services[0] ?? '')) &&
-      sinceMs - cause.sinceMs < UNRELATED_MS,
+    servedBy: instances,
   };
 };
 
@@ -262,11 +123,40 @@ const describeSingleClient = (cluster: ClusterHealth): readonly Detection[] =>
 export const TRAFFIC_DETECTORS: readonly Detector[] = [
   {
     kind: 'failing-requests',
+    title: 'Requests fail or are slow',
+    condition:
+      'An access log shows lasting failures, or requests that take four times as long as usual and at least 750 ms.',
+    measuresUsers: true,
     role: 'symptom',
     detect: (cluster) => failingRequests(cluster).map((failing) => describeFailing(failing, cluster)),
   },
-  { kind: 'first-errors', role: 'anomaly', detect: describeBeginning },
-  { kind: 'no-requests', role: 'anomaly', detect: describeSilence },
-  { kind: 'server-errors', role: 'notice', detect: describeOtherErrors },
-  { kind: 'single-client-errors', role: 'notice', detect: describeSingleClient },
+  {
+    kind: 'first-errors',
+    title: 'Requests begin to fail',
+    condition:
+      'At least 5 % of the requests of an instance have just failed, which is not yet known to last.',
+    role: 'anomaly',
+    detect: describeBeginning,
+  },
+  {
+    kind: 'no-requests',
+    title: 'Traffic has stopped',
+    condition: 'A service with steady traffic has logged no request for at least 20 s.',
+    role: 'anomaly',
+    detect: describeSilence,
+  },
+  {
+    kind: 'server-errors',
+    title: 'Errors outside the usual traffic',
+    condition: 'Requests fail on paths that have never worked, or while the usual requests succeed.',
+    role: 'notice',
+    detect: describeOtherErrors,
+  },
+  {
+    kind: 'single-client-errors',
+    title: 'One client gets errors',
+    condition: 'At least 5 % of the requests fail, but only those of one client.',
+    role: 'notice',
+    detect: describeSingleClient,
+  },
 ];

@@ -3,45 +3,25 @@
  * stopped or is still starting. Each has the steps that would start the unit again.
  */
 
-import { errorLine } from '../../logs/deciding-line.ts';
-import { newLinesOn } from '../../logs/new-lines.ts';
-import { gaveUp } from '../../logs/runs.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
-import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { Finding, Subject } from '../../model/finding.ts';
 import { instanceSubject, serviceSubject } from '../../model/finding.ts';
 import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
 import { instancesAmong, subjectUnit } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import {
-  hasPassedOn,
-  isFailing,
-  isIdle,
-  isInactive,
-  skippedBy,
-  unmetNow,
-  wasKilled,
-} from '../../model/unit.ts';
-import { knownFailure, obstacleOn, withObstacles } from '../steps/obstacles.ts';
+import { hasPassedOn, isFailing, isIdle, isInactive, skippedBy, wasKilled } from '../../model/unit.ts';
+import { readFailureLog } from '../signals/log-errors.ts';
+import { obstacleOn } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { actionStep, manualStepOn, READ_LOG } from '../steps/proposal.ts';
+import { meetCondition, rerunFailed } from '../steps/rerun.ts';
 import type { Detector } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
 /** The unit of an instance that is down, or the first of several units if that one is down. */
 const downUnit = ({ verdict, reason, unit }: InstanceState): UnitFacts | undefined =>
   reason?.kind !== 'stopping' && (verdict === 'down' || reason?.kind === 'units') ? unit : undefined;
-
-/** The step for a unit whose next start systemd would skip, too; undefined for other units. */
-const meetCondition = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
-  if (subject.kind === 'service') return undefined;
-  const unit = subjectUnit(cluster, subject);
-  const unmet = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
-  return unmet === undefined
-    ? undefined
-    : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
-};
 
 /** The step that starts a stopped service or its trigger unit; undefined if systemd would skip that start. */
 const startAlone = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
@@ -57,39 +37,6 @@ const startAlone = (cause: Finding, cluster: Cluster, subject: Subject): Proposa
     : restart;
 };
 
-/** cloud-init runs each module only once, so a rerun of its unit would do nothing. */
-const repeatCloudInit = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined =>
-  subject.kind !== 'service' && isCloudInit(subjectUnit(cluster, subject)?.unit ?? '')
-    ? manualStepOn(cause, cluster, subject, `cloud-init on ${subject.node}: ${CLOUD_INIT_REMEDY}`)
-    : undefined;
-
-/** The steps that rerun the failed units of a cause, after whatever has to be fixed first. */
-export const rerunFailed = (cause: Finding, cluster: Cluster): readonly Proposal[] =>
-  withObstacles(
-    cluster,
-    cause.subjects.flatMap(
-      (subject) =>
-        repeatCloudInit(cause, cluster, subject) ??
-        meetCondition(cause, cluster, subject) ??
-        actionStep(cause, cluster, 'rerun', subject) ??
-        [],
-    ),
-  );
-
-/** Reads the error with which the subject's unit exited or hangs, and its meaning if the error is a known one. */
-export const readFailureLog: NonNullable<Detector['inspect']> = (subject, cluster) => {
-  const unit = subjectUnit(cluster, subject);
-  if (unit === undefined || subject.kind === 'service') return {};
-  const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
-  const log = errorLine(unit, lines, isCompared);
-  if (!gaveUp(unit, lines)) return { log };
-  // The state of a full disk is more precise than "no space left on device".
-  if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
-  const { hosts } = cluster.facts;
-  const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
-  return known && 'maybe' in known ? { log, guess: { maybe: known.maybe } } : { log, obstacle: known?.why };
-};
-
 const repairUnitFile = (cause: Finding, cluster: Cluster): readonly Proposal[] =>
   instancesAmong(cluster, cause.subjects).flatMap((instance) => {
     const { unit } = instance;
@@ -103,6 +50,8 @@ const repairUnitFile = (cause: Finding, cluster: Cluster): readonly Proposal[] =
 
 const startingInstance = instanceDetector({
   kind: 'starting',
+  title: 'Dependency still starting',
+  condition: 'A service fails while an instance that it needs is starting, or a quorum is forming.',
   isTransient: true,
   isStarting: true,
   isGroupFault: true,
@@ -114,6 +63,8 @@ const STILL_STARTING = { verdict: 'starting', priority: 'starting' } as const;
 export const UNIT_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'late',
+    title: 'Start is late',
+    condition: 'An instance has been starting for more than twice its usual time.',
     isTransient: true,
     matches: ({ verdict }) =>
       verdict === 'late' && {
@@ -139,6 +90,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   },
   instanceDetector({
     kind: 'no-unit',
+    title: 'Unit cannot be loaded',
+    condition: 'A unit is down, and its file is missing, masked or invalid.',
     matches: (instance) => {
       const unit = downUnit(instance);
       return unit && loadFault(unit) !== undefined;
@@ -147,6 +100,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'failed',
+    title: 'Unit failed',
+    condition: 'systemd reports that a unit has failed or keeps crashing.',
     hasUnitsDown: true,
     matches: (instance) => {
       const unit = downUnit(instance);
@@ -162,6 +117,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'skipped',
+    title: 'Start skipped',
+    condition: 'A unit is down because one of its conditions or assertions was not met.',
     hasUnitsDown: true,
     matches: (instance) => {
       const unit = downUnit(instance);
@@ -173,6 +130,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     kind: 'stopped',
+    title: 'Unit stopped',
+    condition: 'A unit that should run is inactive or stopping, and has not failed.',
     hasUnitsDown: true,
     needsOnlyStart: true,
     isDeliberate: true,

@@ -23,11 +23,11 @@ import { hasBootGrace } from '../health/power.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
 import { reasonText } from '../reasons/text.ts';
+import { logErrorsOf } from '../signals/log-errors.ts';
+import { stoppedProgramLines } from '../signals/programs.ts';
 import { instanceWarning } from '../steps/start-warnings.ts';
-import type { Detection, Detector, Template } from './detector.ts';
+import type { Description, Detection, Detector, Template } from './detector.ts';
 import { singleDetector } from './detector.ts';
-import { stoppedProgramLines } from './inside.ts';
-import { logErrorsOf } from './log-errors.ts';
 
 /** Failed units that no failing service already reports. */
 const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | undefined => {
@@ -49,7 +49,7 @@ const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | und
       names.length === 1
         ? `${names[0]} has failed on ${place}.`
         : `${names.length} units have failed on ${place}: ${listNames(names)}.`,
-    impact: `${counts.ok > 0 ? 'The watched services work. ' : ''}The impact on users is not known.`,
+    impact: `${counts.ok > 0 ? 'The services pass their checks. ' : ''}The impact on users is not known.`,
   };
 };
 
@@ -104,10 +104,10 @@ export const leftoverClaims = (instance: InstanceState, cluster: ClusterHealth):
 
 /** Makes a warning detector from a rule about one healthy instance. `whyOf` returns no text if all is well. */
 const instanceWarningDetector = (
-  kind: string,
+  description: Description,
   whyOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
 ): Detector => ({
-  kind,
+  ...description,
   role: 'warning',
   isPerInstance: true,
   detect: (cluster) =>
@@ -127,26 +127,58 @@ const instanceWarningDetector = (
 });
 
 export const WARNING_DETECTORS: readonly Detector[] = [
-  singleDetector('failed-units', 'warning', failedUnits),
+  singleDetector(
+    {
+      kind: 'failed-units',
+      title: 'Other units failed',
+      condition: 'systemd lists a failed unit that belongs to no failing service.',
+    },
+    'warning',
+    failedUnits,
+  ),
   instanceWarningDetector(
-    'stray-process',
+    {
+      kind: 'stray-process',
+      title: 'Stray process',
+      condition: 'A port answers although the unit of its service is down.',
+    },
     (instance, unit, cluster) =>
       isDownForGood(unit) &&
       isAfterStop(lastPassMs(instance, cluster), instance, unit, cluster) &&
       `answers, but its unit ${hasFailed(unit) ? 'has failed' : 'is stopped'}: another process holds its port`,
   ),
   instanceWarningDetector(
-    'failing-starts',
+    {
+      kind: 'failing-starts',
+      title: 'Starts keep failing',
+      condition: 'A service answers, but its unit has failed to start several times.',
+    },
     (_, unit) =>
       isActivating(unit) && isLooping(unit) && 'answers, but its unit has failed to start several times',
   ),
-  instanceWarningDetector('unit-file', (_, unit) => isUp(unit) && loadFault(unit)?.yet),
-  singleDetector('no-sshd', 'warning', deadSshd),
+  instanceWarningDetector(
+    {
+      kind: 'unit-file',
+      title: 'Unit file unusable',
+      condition: 'A unit runs, but its file is missing, masked or invalid.',
+    },
+    (_, unit) => isUp(unit) && loadFault(unit)?.yet,
+  ),
+  singleDetector(
+    {
+      kind: 'no-sshd',
+      title: 'ssh server does not answer',
+      condition:
+        'The services of a node answer, but its ssh server does not, while that of another node does.',
+    },
+    'warning',
+    deadSshd,
+  ),
 ];
 
 /** Makes a detector whose notice is the first of the lines, followed by the number of the others. */
-const notice = (kind: string, linesOf: (cluster: ClusterHealth) => readonly string[]): Detector =>
-  singleDetector(kind, 'notice', (cluster) => {
+const notice = (description: Description, linesOf: (cluster: ClusterHealth) => readonly string[]): Detector =>
+  singleDetector(description, 'notice', (cluster) => {
     const [first, ...others] = linesOf(cluster);
     return (
       first !== undefined && { summary: others.length === 0 ? first : `${first} · +${others.length} more` }
@@ -206,31 +238,92 @@ const foreignCertificateLines = ({ facts, inventory }: ClusterHealth): readonly 
 
 /** The header shows the first notice, so the most important ones come first. */
 export const NOTICE_DETECTORS: readonly Detector[] = [
-  notice('host', ({ nodes }) =>
-    [...nodes.values()].flatMap(({ name, hostFaults }) =>
-      hostFaults.map((fault) => `${name} · ${hostFaultText(fault)}`),
-    ),
+  notice(
+    {
+      kind: 'host',
+      title: 'Host problem',
+      condition: 'A node has a problem of its own, such as a filling disk, little memory or a wrong clock.',
+    },
+    ({ nodes }) =>
+      [...nodes.values()].flatMap(({ name, hostFaults }) =>
+        hostFaults.map((fault) => `${name} · ${hostFaultText(fault)}`),
+      ),
   ),
-  notice('ssh', (cluster) => sshLines(cluster).slice(0, 1)),
-  notice('stopped-program', stoppedProgramLines),
-  notice('next-start', nextStartLines),
-  notice('not-found', ({ topology }) => (topology.missing ? [`not found: ${topology.missing}`] : [])),
-  notice('certificate-ends', (cluster) =>
-    healthyWithReason(cluster)
-      .filter(({ reason }) => reason?.kind === 'certificate-ends')
-      .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0))
-      .slice(0, 1)
-      .map((instance) => instanceLine(instance)),
+  notice(
+    {
+      kind: 'ssh',
+      title: 'ssh fails',
+      condition: 'The ssh connection to a node fails.',
+    },
+    (cluster) => sshLines(cluster).slice(0, 1),
   ),
-  notice('retired', (cluster) =>
-    healthyWithReason(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),
+  notice(
+    {
+      kind: 'stopped-program',
+      title: 'Program stopped',
+      condition:
+        'A managed program or container has stopped within the last hour, or ends and restarts regularly.',
+    },
+    stoppedProgramLines,
+  ),
+  notice(
+    {
+      kind: 'next-start',
+      title: 'Next start at risk',
+      condition:
+        'A healthy instance has a changed unit file or another problem that takes effect at its next start.',
+    },
+    nextStartLines,
+  ),
+  notice(
+    {
+      kind: 'not-found',
+      title: 'Discovery incomplete',
+      condition: 'Discovery could not read the services of some node.',
+    },
+    ({ topology }) => (topology.missing ? [`not found: ${topology.missing}`] : []),
+  ),
+  notice(
+    {
+      kind: 'certificate-ends',
+      title: 'Certificate expires soon',
+      condition: 'The certificate of a healthy instance expires within the warning period.',
+    },
+    (cluster) =>
+      healthyWithReason(cluster)
+        .filter(({ reason }) => reason?.kind === 'certificate-ends')
+        .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0))
+        .slice(0, 1)
+        .map((instance) => instanceLine(instance)),
+  ),
+  notice(
+    {
+      kind: 'retired',
+      title: 'Instance retired',
+      condition: 'A unit was stopped and disabled on a node, so it is no longer expected there.',
+    },
+    (cluster) =>
+      healthyWithReason(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),
   ),
   // An error that goes back to the start of the unit's log may or may not be new.
-  notice('old-error', (cluster) =>
-    logErrorsOf(cluster)
-      .filter(({ isNew, isOrdinary }) => !isNew && !isOrdinary)
-      .slice(0, 1)
-      .map(({ name, node, text }) => `${name}@${node}, too short a log to compare · ${messageOf(text)}`),
+  notice(
+    {
+      kind: 'old-error',
+      title: 'Error of unknown age',
+      condition: 'A unit keeps logging an error, but its log is too short to tell whether that is new.',
+    },
+    (cluster) =>
+      logErrorsOf(cluster)
+        .filter(({ isNew, isOrdinary }) => !isNew && !isOrdinary)
+        .slice(0, 1)
+        .map(({ name, node, text }) => `${name}@${node}, too short a log to compare · ${messageOf(text)}`),
   ),
-  notice('foreign-certificate', foreignCertificateLines),
+  notice(
+    {
+      kind: 'foreign-certificate',
+      title: 'Certificate of another node',
+      condition: 'An instance presents a certificate that names a different node.',
+    },
+    foreignCertificateLines,
+  ),
 ];

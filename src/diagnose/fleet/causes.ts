@@ -7,9 +7,9 @@
 import { groupsOf } from '../../model/pick.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { allNodes } from '../../model/text/name-lists.ts';
-import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { asSentence } from '../impact/user-impact.ts';
+import { explainedFaults } from './findings.ts';
 import type { Fault, FaultKind, FleetCause, FleetService, NodeFault, Place } from './model.ts';
 import { countOf, FAULT_KINDS, NODE_FAULT_KINDS } from './model.ts';
 
@@ -64,25 +64,12 @@ const partitionByGroup = <P extends Place>(
 /** These faults of a service follow from a fault of its node, which is a cause of its own. */
 const NODE_LEVEL_KINDS: readonly FaultKind[] = ['no-node', 'no-data', 'stale'];
 
-/** Leaves out the faults that a failed dependency on the same node explains. */
-const withoutSymptoms = (faults: readonly Fault[], topology: Topology): readonly Fault[] => {
-  const broken = new Set(
-    faults.flatMap(({ service, node, kind }) =>
-      node === undefined || NODE_LEVEL_KINDS.includes(kind) ? [] : [`${service} ${node}`],
-    ),
-  );
-  const needs = new Map(topology.services.map(({ name }) => [name, hardClosure(topology, name)]));
-  return faults.filter(
-    ({ service, node }) => !needs.get(service)?.some((other) => broken.has(`${other} ${node}`)),
-  );
-};
-
 const serviceCauses = (
   faults: readonly Fault[],
   topology: Topology,
   sizeOf: (service: ServiceName, group: string) => number,
 ): readonly FleetCause[] => {
-  const rootFaults = withoutSymptoms(faults, topology).filter(({ kind }) => !NODE_LEVEL_KINDS.includes(kind));
+  const rootFaults = faults.filter(({ kind }) => !NODE_LEVEL_KINDS.includes(kind));
   const alike = groupsOf(rootFaults, ({ service, kind }) => `${service} ${kind}`).flatMap((same) =>
     partitionByGroup(same, (group) => sizeOf(same[0].service, group)),
   );
@@ -126,8 +113,13 @@ export const fleetCauses = (
 ): readonly FleetCause[] => {
   const sizeOf = (service: ServiceName, group: string): number =>
     sizes.services.find(({ name }) => name === service)?.byGroup.get(group)?.total ?? 0;
+  const explained = explainedFaults(topology, faults, sizes.services);
   return [
     ...nodeCauses(nodeFaults, (group) => sizes.nodes.get(group) ?? 0),
-    ...serviceCauses(faults, topology, sizeOf),
+    ...serviceCauses(
+      faults.filter((fault) => !explained.has(fault)),
+      topology,
+      sizeOf,
+    ),
   ].toSorted((one, other) => RANK[one.verdict] - RANK[other.verdict] || other.count - one.count);
 };

@@ -45,7 +45,14 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const { verdict, sentence, users, causes } = fleet;
   const [, second, ...others] = causes;
   const more = others.length === 0 ? '' : ` · +${others.length} more`;
-  return { ...localProblem, verdict, sentence, users, cause: second && `also: ${second.sentence}${more}` };
+  return {
+    ...localProblem,
+    verdict,
+    sentence,
+    users,
+    causeLabel: 'also',
+    cause: second && `${second.sentence}${more}`,
+  };
 };
 
 /** Returns the cluster with the fleet's headline, verdict and counts. Directly watched nodes keep their states. */

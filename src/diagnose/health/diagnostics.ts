@@ -166,9 +166,13 @@ export const diagnosedFaultOf = (
   if (!isUp(instance.unit)) return heldPort(unitDiagnostics, instance.node, cluster);
   const { tasks } = unitDiagnostics;
   if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'no-tasks', limit: tasks.limit };
-  const [portProblem] = failingChecks(instance, cluster).flatMap(
-    (check) => portFault(unitDiagnostics, check) ?? [],
-  );
+  // A port whose connections are answered slowly is congested, and not filtered.
+  const slowPorts = cluster.facts.waits
+    .get(instance.node)
+    ?.slowPaths?.flatMap(({ port, ms }) => (ms > 0 ? port : []));
+  const [portProblem] = failingChecks(instance, cluster)
+    .filter(({ target }) => !slowPorts?.includes(target.port))
+    .flatMap((check) => portFault(unitDiagnostics, check) ?? []);
   return portProblem ?? (mayLackPartner(instance) ? missingName(instance, cluster) : undefined);
 };
 

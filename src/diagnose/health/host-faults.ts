@@ -5,6 +5,7 @@
  */
 
 import { isFresh, SLOPE_MS } from '../../facts/host-samples.ts';
+import type { InstanceState } from '../../model/cluster.ts';
 import type {
   ClockFault,
   DiskFault,
@@ -19,6 +20,7 @@ import type {
 } from '../../model/host.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
 
 const FILLING_HORIZON_MS = 2 * 3_600_000;
 const HOUR_MS = 3_600_000;
@@ -178,3 +180,7 @@ export const hostFaultsOf = (
     ...clockFaultsOf(history, commonMs, nowMs),
   ];
 };
+
+/** The instance still runs, and keeps its data on a disk that accepts no writes. */
+export const runsOnFaultyDisk = ({ verdict, reason, unit }: InstanceState): boolean =>
+  reason?.kind === 'host' && takesNoWrites(reason.fault) && (verdict === 'degraded' || isUp(unit));

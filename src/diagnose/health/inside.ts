@@ -6,6 +6,7 @@ import type { ClusterFacts } from '../../model/cluster.ts';
 import type { InnerFault, Program, TitleReading } from '../../model/inside.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { pick } from '../../model/pick.ts';
 import { isUp } from '../../model/unit.ts';
 import type { InstanceInput, InstanceVerdict } from './judge-input.ts';
 
@@ -36,9 +37,28 @@ export const programsFault = (programs: readonly Program[]): InnerFault | undefi
   };
 };
 
+/** PostgreSQL's names skip from …000000FF to …100000000, so the six unused digits are dropped. */
+const segmentNumber = (name = ''): bigint | undefined =>
+  /^[\dA-F]{24}$/u.test(name)
+    ? BigInt(`0x${name.slice(0, 16)}${name.slice(16).replace(/^0{6}/u, '')}`)
+    : undefined;
+
+/** Whether a replica waits for the segment that a primary has just archived, or for the next one. */
+const keepsUpWithArchive = ({ awaitedSegment }: TitleReading, { titles }: ClusterFacts): boolean => {
+  const awaited = segmentNumber(awaitedSegment);
+  return (
+    awaited !== undefined &&
+    [...titles.values()]
+      .flat()
+      .some(({ writtenSegment }) => [awaited, awaited - 1n].includes(segmentNumber(writtenSegment) ?? -2n))
+  );
+};
+
 /** The replication roles and faults inside a node's units. A program's fault applies to any run of its unit. */
 export const readingsOn = (facts: ClusterFacts, node: NodeName): readonly TitleReading[] => [
-  ...(facts.titles.get(node) ?? []),
+  ...(facts.titles.get(node) ?? []).map((one) =>
+    keepsUpWithArchive(one, facts) ? pick(one, 'unit', 'invocation', 'role') : one,
+  ),
   ...[...Map.groupBy(facts.programs.get(node) ?? [], ({ unit }) => unit)].flatMap(([unit, programs]) => {
     const fault = programsFault(programs);
     return unit && fault ? { unit, fault } : [];

@@ -11,7 +11,7 @@ import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { pick, unanimous } from '../../model/pick.ts';
 import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import type { Detection, Template } from '../detectors/detector.ts';
+import type { Detected, Detection, Template } from '../detectors/detector.ts';
 import { recoversAfter } from '../health/blocked.ts';
 import { hasHangingPages } from '../health/front-checks.ts';
 import { asSentence } from '../impact/user-impact.ts';
@@ -19,7 +19,6 @@ import { taggedNodes } from '../reasons/cause-text.ts';
 import { commonReason, reasonText, shortText, soleCheckReason } from '../reasons/text.ts';
 import { instancesText } from '../steps/proposal.ts';
 import { earliestOnset, onsetOf, sharedTag } from './onset.ts';
-import type { Detected } from './trace.ts';
 
 /** Returns the first log line if all lines are equal apart from numbers, ids and addresses; else undefined. */
 export const commonLine = (lines: readonly (string | undefined)[]): string | undefined =>
@@ -96,6 +95,7 @@ export const buildFinding = (
   const isDown = role === 'cause' && instances.some(({ verdict }) => verdict === 'down');
   const isReportedDown = isDown && !instances.every(hasHangingPages);
   const reason = commonReason(group.map((detection) => detection.reason));
+  const explained = group.find(({ hasLoggedReason }) => hasLoggedReason);
   const why = first.why ?? reasonText(reason);
   const obstacle = unanimous(group.map((detection) => detection.obstacle));
 
@@ -136,7 +136,8 @@ export const buildFinding = (
     reason,
     advice:
       first.advice === undefined ? undefined : { text: fill(first.advice), why: first.adviceReason ?? why },
-    log: commonLine(group.map(({ log }) => log)),
+    log: explained?.log ?? commonLine(group.map(({ log }) => log)),
+    hasLoggedReason: explained?.hasLoggedReason,
     obstacle,
     guess: unanimous(group.map(({ guess }) => guess?.maybe)) === undefined ? undefined : first.guess,
     isUnexplained: group.every(({ isUnexplained }) => isUnexplained),

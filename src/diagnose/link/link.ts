@@ -4,100 +4,43 @@
  */
 
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
-import type { Finding } from '../../model/finding.ts';
-import { hasSubject, instanceSubject, subjectName } from '../../model/finding.ts';
-import { explainedBy, instancesAmong, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import type { CausalEdge, Finding } from '../../model/finding.ts';
+import { instanceSubject, subjectName } from '../../model/finding.ts';
+import { explainedBy, instancesAmong } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance.ts';
 import { unanimous } from '../../model/pick.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { isFailing } from '../../model/unit.ts';
-import { isPartOf } from '../detectors/list.ts';
+import type { Detected } from '../detectors/detector.ts';
 import { servesNobody } from '../health/rollup.ts';
-import { ourSideFaultOf } from '../reasons/text.ts';
+import { delaysOf } from '../signals/delays.ts';
+import { explanationOf } from '../signals/log-errors.ts';
 import { buildFinding, commonLine } from './build.ts';
+import type { Edge } from './graph.ts';
+import { needsCause } from './members.ts';
 import { mergeAlike } from './merge.ts';
-import type { Detected } from './trace.ts';
-import { awaitsOthers, createTracer } from './trace.ts';
-
-type Tracer = ReturnType<typeof createTracer>;
-
-/** The instances that need a cause: they fail, or a fault keeps them from being checked. */
-const failingInstances = (cluster: ClusterHealth): readonly InstanceState[] => {
-  // The first answers arrive one by one. A member that has lost its peers must not be blamed for answering first.
-  const isFirstPoll = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
-  return [...cluster.instances.values()].filter((instance) => {
-    const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
-    const isFailing = isUnhealthy(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
-    return isFailing && !(isFirstPoll && awaitsOthers(instance, cluster));
-  });
-};
-
-/** The detections that explain the state of a service. `traced`: the cause of each failing instance. */
-const causesOfService = (
-  { name, verdict, quorum, lacks }: ServiceState,
-  traced: ReadonlyMap<InstanceState, Detected | undefined>,
-  tracer: Tracer,
-  cluster: ClusterHealth,
-): readonly Detected[] => {
-  const members = membersOf(cluster, name);
-  const isGroupLost = quorum !== undefined && (verdict === 'down' || quorum.standing === 'lost');
-  const culprits = isGroupLost ? tracer.culpritsIn(name) : [];
-  if (culprits.length > 0) return culprits.flatMap((member) => tracer.causeOfInstance(member) ?? []);
-  // A group can fail although each of its members is healthy and it lacks nothing that it needs.
-  const areMembersHealthy = members.every((one) => !isUnhealthy(one) && !isOutOfReach(cluster, one.node));
-  const ownCause = areMembersHealthy && lacks === undefined ? tracer.causeOfService(name) : undefined;
-  return ownCause ? [ownCause] : members.flatMap((member) => traced.get(member) ?? []);
-};
+import type { Cause } from './recurrence.ts';
+import { joinEpisodes } from './recurrence.ts';
+import type { CausalGraph, Vertex } from './rules.ts';
+import { causalGraph, subjectOfVertex } from './rules.ts';
+import { withSuspects } from './suspects.ts';
 
 /** Adds the log line, obstacle and guess that the detector's `inspect` finds, where all subjects agree on them. */
 const inspected = (detection: Detected, cluster: ClusterHealth): Detected => {
   const { inspect } = detection.detector;
   if (inspect === undefined) return detection;
   const results = detection.subjects.map((subject) => inspect(subject, cluster));
+  const sampled = commonLine(results.map(({ log }) => log));
+  const explanation = detection.isUnexplained
+    ? explanationOf(instancesAmong(cluster, detection.subjects), sampled, cluster)
+    : undefined;
   return {
     ...detection,
-    log: commonLine(results.map(({ log }) => log)),
+    ...(explanation && { hasLoggedReason: true }),
+    log: explanation ?? sampled,
     obstacle: detection.obstacle ?? unanimous(results.map(({ obstacle }) => obstacle)),
     guess: unanimous(results.map(({ guess }) => guess?.maybe)) === undefined ? undefined : results[0]?.guess,
   };
-};
-
-/** Whether the present cause is an episode of a recurring fault. */
-const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): boolean =>
-  isPartOf(cause, { ...recurring, kind: episodeKind }) ||
-  (cause.kind === episodeKind && recurring.subjects.some((subject) => hasSubject(cause, subject)));
-
-/** A cause with the detections that were merged into it. */
-type Cause = { readonly finding: Finding; readonly sources: readonly Detected[] };
-
-/**
- * Gives each present cause the id and the `rhythm` (count and times) of the recurring fault of which it is an episode.
- * A recurring fault that is between two episodes becomes a cause itself, unless its subjects have another problem.
- */
-const joinEpisodes = (present: readonly Cause[], recurring: readonly Detected[], cluster: ClusterHealth) => {
-  const causes = [...present];
-  for (const detection of recurring) {
-    const series = buildFinding([detection], [], cluster);
-    const sameId = causes.find(({ finding }) => finding.id === series.id);
-    const episode =
-      sameId ??
-      causes.find(
-        ({ finding }) => !finding.rhythm && isEpisodeOf(series, detection.episodeKind ?? '', finding),
-      );
-    if (episode !== undefined) {
-      const { finding, sources } = episode;
-      const { sinceMs, changed } = series.sinceMs < finding.changed.fromMs ? series : finding;
-      const joined = { ...finding, id: series.id, rhythm: series.rhythm, sinceMs, changed };
-      causes[causes.indexOf(episode)] = { finding: joined, sources };
-      continue;
-    }
-    const hasOtherProblem =
-      instancesAmong(cluster, series.subjects).some(
-        (one) => isUnhealthy(one) || isOutOfReach(cluster, one.node),
-      ) || causes.some(({ finding }) => series.subjects.some((subject) => hasSubject(finding, subject)));
-    if (!hasOtherProblem) causes.push({ finding: series, sources: [detection] });
-  }
-  return causes;
 };
 
 /** True if all subjects, and all instances that they broke, are in maintenance. An outage of a service never is. */
@@ -154,55 +97,118 @@ const withEffects = (
   };
 };
 
+const isCause = ({ detector, role }: Detected): boolean => (role ?? detector.role ?? 'cause') === 'cause';
+const isEpisodic = (one: Detected): boolean => one.episodeKind !== undefined && !one.isRestartSeries;
+
+const serviceSymptomOf = (
+  symptom: Detected,
+  graph: CausalGraph,
+  cluster: ClusterHealth,
+): ServiceSymptom | [] => {
+  const [subject] = symptom.subjects;
+  const service = subject?.kind === 'service' ? cluster.services.get(subject.service) : undefined;
+  return service ? { symptom, service, causes: graph.rootsOf(symptom) } : [];
+};
+
+/** Merges the detections that count into causes. Each keeps only the subjects that no other cause explains. */
+const presentCauses = (
+  detections: readonly Detected[],
+  roots: ReadonlySet<Detected>,
+  graph: CausalGraph,
+  cluster: ClusterHealth,
+): readonly Cause[] => {
+  const sourceOf = new Map<Detected, Detected>();
+  for (const source of detections.filter((one) => !one.detector.isCandidate || roots.has(one))) {
+    const hasOtherCause = (instance: InstanceState): boolean =>
+      !source.isRestartSeries &&
+      (source.isUnexplained || needsCause(instance, cluster)) &&
+      (graph.rootsOf(instance)[0] ?? source) !== source;
+    const subjects = source.subjects.filter(
+      (subject) => !instancesAmong(cluster, [subject]).some(hasOtherCause),
+    );
+    if (subjects.length > 0) sourceOf.set(inspected({ ...source, subjects }, cluster), source);
+    else if (roots.has(source)) sourceOf.set(inspected(source, cluster), source);
+  }
+  return mergeAlike([...sourceOf.keys()], cluster).map((group) => ({
+    finding: buildFinding(group, [], cluster),
+    sources: group.flatMap((one) => sourceOf.get(one) ?? []),
+  }));
+};
+
+/** The published form of an edge. One that begins at a symptom is published as that symptom's `causedBy`. */
+const causalEdgeOf = ({ from, to, basis, evidence }: Edge<Vertex>): CausalEdge | [] => {
+  const effect = subjectOfVertex(from);
+  return effect ? { effect, cause: subjectOfVertex(to), basis, evidence } : [];
+};
+
+/** Slowness that is not seen to harm anybody raises no alarm, even if its reason is known. */
+const asAnomaly = ({ priority: _priority, impact: _impact, ...detection }: Detected): Detected => ({
+  ...detection,
+  role: 'anomaly',
+  detail: detection.obstacle ? undefined : [detection.why, detection.log].filter(Boolean).join(': '),
+});
+
+/** Completes each cause with what it explains, and returns the findings by the detections that they were made from. */
+const completeCauses = (
+  causes: readonly Cause[],
+  failing: readonly InstanceState[],
+  symptoms: readonly ServiceSymptom[],
+  { graph, cluster }: { readonly graph: CausalGraph; readonly cluster: ClusterHealth },
+): ReadonlyMap<Detected, Finding> => {
+  const failingByRoot = Map.groupBy(failing, (instance) => graph.rootsOf(instance)[0]);
+  const edgesByRoot = graph.edgesByRoot();
+  const completed = causes.map((cause) => {
+    const explained = cause.sources.flatMap((source) => failingByRoot.get(source) ?? []);
+    const edges = cause.sources.flatMap((source) => edgesByRoot.get(source) ?? []).flatMap(causalEdgeOf);
+    return {
+      ...cause,
+      finding: withMaintenance({ ...withEffects(cause, explained, symptoms, cluster), edges }, cluster),
+    };
+  });
+  const findings = completed.map(({ finding }) => finding);
+  return new Map(
+    completed.flatMap(({ finding, sources }) => {
+      const whole = withSuspects(finding, findings, cluster);
+      return sources.map((source) => [source, whole]);
+    }),
+  );
+};
+
 /** All findings, not yet ranked. `detections` are in the order of their detectors. */
 export const linkSymptoms = (detections: readonly Detected[], cluster: ClusterHealth): readonly Finding[] => {
-  const isCause = ({ detector, role }: Detected): boolean => (role ?? detector.role ?? 'cause') === 'cause';
-  const isEpisodic = (one: Detected): boolean => one.episodeKind !== undefined && !one.isRestartSeries;
-  const candidates = detections.filter((one) => isCause(one) && !isEpisodic(one));
-  const others = detections.filter((one) => !isCause(one));
+  const faults = detections.filter((one) => isCause(one) && !isEpisodic(one));
+  const effects = detections.filter((one) => !isCause(one));
+  const graph = causalGraph(faults, cluster);
 
-  const tracer = createTracer(candidates, cluster);
-  const traced = new Map(failingInstances(cluster).map((one) => [one, tracer.causeOfInstance(one)]));
-  const symptoms = others.flatMap((symptom): ServiceSymptom | [] => {
-    const [subject] = symptom.subjects;
-    const service = subject?.kind === 'service' ? cluster.services.get(subject.service) : undefined;
-    return service ? { symptom, service, causes: causesOfService(service, traced, tracer, cluster) } : [];
+  const failing = [...cluster.instances.values()].filter((instance) => needsCause(instance, cluster));
+  const { harmful = [], unusual = [] } = Object.groupBy(delaysOf(cluster), ({ isHarmful }) =>
+    isHarmful ? 'harmful' : 'unusual',
+  );
+  const slow = harmful.flatMap(({ instance }) => (instance.verdict === 'ok' ? instance : []));
+  // Clients that give up may be those of a long poll, but not if a limit explains them.
+  const confirmed = unusual
+    .flatMap(({ instance, source }) => (source === 'abandoned' ? graph.rootsOf(instance) : []))
+    .filter(({ obstacle }) => obstacle !== undefined);
+  const roots = new Set([...failing, ...effects, ...slow, ...confirmed].flatMap(graph.rootsOf));
+  const anomalies = [...new Set(unusual.flatMap(({ instance }) => graph.rootsOf(instance)))]
+    .filter((root) => root.detector.delaysCallers && !roots.has(root))
+    .map((root) => asAnomaly(inspected(root, cluster)));
+
+  const joined = joinEpisodes(
+    presentCauses(faults, roots, graph, cluster),
+    detections.filter(isEpisodic),
+    cluster,
+  );
+  const symptoms = effects.flatMap((effect) => serviceSymptomOf(effect, graph, cluster));
+  const causeOfRoot = completeCauses(joined, failing, symptoms, { graph, cluster });
+  const causes = [...new Set(causeOfRoot.values())];
+
+  const others = mergeAlike([...anomalies, ...effects], cluster).map((group) => {
+    const causedBy = [...new Set(group.flatMap(graph.rootsOf).flatMap((root) => causeOfRoot.get(root) ?? []))]
+      // Maintenance does not excuse what users get.
+      .filter(({ inMaintenance }) => !(inMaintenance && group[0]?.detector.measuresUsers))
+      .toSorted((a, b) => a.changed.fromMs - b.changed.fromMs);
+    return withSuspects(withMaintenance(buildFinding(group, causedBy, cluster), cluster), causes, cluster);
   });
-
-  // A detection keeps only the subjects that were not traced to another cause.
-  const reached = new Set([...traced.values(), ...symptoms.flatMap(({ causes }) => causes)]);
-  const originals = new Map<Detected, Detected>();
-  for (const one of candidates) {
-    if (one.leadsTo || (one.detector.isCandidate && !reached.has(one))) continue;
-    const own = one.subjects.filter((subject) =>
-      instancesAmong(cluster, [subject]).every(
-        (instance) => one.isRestartSeries || (traced.get(instance) ?? one) === one,
-      ),
-    );
-    if (own.length > 0 || reached.has(one))
-      originals.set(inspected({ ...one, subjects: own.length > 0 ? own : one.subjects }, cluster), one);
-  }
-  const present = mergeAlike([...originals.keys()], cluster).map((group) => ({
-    finding: buildFinding(group, [], cluster),
-    sources: group.flatMap((one) => originals.get(one) ?? []),
-  }));
-
-  const affected = Map.groupBy(traced.keys(), (instance) => traced.get(instance));
-  const causeOfSource = new Map<Detected, Finding>();
-  const causes = joinEpisodes(present, detections.filter(isEpisodic), cluster).map((cause) => {
-    const explained = cause.sources.flatMap((source) => affected.get(source) ?? []);
-    const finding = withMaintenance(withEffects(cause, explained, symptoms, cluster), cluster);
-    for (const source of cause.sources) causeOfSource.set(source, finding);
-    return finding;
-  });
-
-  const effects = mergeAlike(others, cluster).map((group) => {
-    const sources = symptoms.find(({ symptom }) => symptom === group[0])?.causes ?? [];
-    const causedBy = [
-      ...new Set(sources.flatMap((source) => causeOfSource.get(source) ?? [])),
-      ...causes.filter((cause) => group[0]?.mayFollowFrom?.(cause)),
-    ].toSorted((a, b) => a.changed.fromMs - b.changed.fromMs);
-    return withMaintenance(buildFinding(group, causedBy, cluster), cluster);
-  });
-  return [...effects, ...causes];
+  return [...others, ...causes];
 };

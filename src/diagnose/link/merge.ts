@@ -9,9 +9,8 @@ import { instancesAmong } from '../../model/lookup.ts';
 import { groupsOf } from '../../model/pick.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { hasSucceeded, ranOutOfMemory } from '../../model/unit.ts';
-import type { Detection } from '../detectors/detector.ts';
+import type { Detected, Detection } from '../detectors/detector.ts';
 import { onsetOf, TOGETHER_MS } from './onset.ts';
-import type { Detected } from './trace.ts';
 
 /** The fields of a reason whose numbers identify a fault. Other numbers, such as counters, change from poll to poll. */
 const IDENTIFYING_FIELDS: ReadonlySet<string> = new Set(['exitCode', 'code', 'port', 'limit']);

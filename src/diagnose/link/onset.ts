@@ -7,11 +7,18 @@ import { ourTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { ChangeInterval, Finding, SharedTag, Subject } from '../../model/finding.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
-import { instancesAmong, subjectStep, subjectUnit, unhealthySince } from '../../model/lookup.ts';
+import {
+  instancesAmong,
+  subjectStep,
+  subjectUnit,
+  suspectInstances,
+  unhealthySince,
+} from '../../model/lookup.ts';
 import { slowestMs } from '../../model/topology/check-schedule.ts';
 import { isUp } from '../../model/unit.ts';
 import type { Detection } from '../detectors/detector.ts';
 import { slowLimitMs } from '../health/check-verdict.ts';
+import { mayLackPartner } from '../health/diagnostics.ts';
 
 export type Onset = Pick<Finding, 'sinceMs' | 'changed' | 'isOlder'>;
 
@@ -79,7 +86,11 @@ const nodeOnset = (name: NodeName, affected: readonly InstanceState[], cluster: 
 /** The onset of the subject's problem, as observed by the polls. */
 const observedOnset = (subject: Subject, detection: Detection, cluster: ClusterHealth): Onset => {
   if (subject.kind === 'node') {
-    const affected = [...(detection.covers ?? []), ...(detection.coversUnexplained ?? [])];
+    const affected = [
+      ...(detection.covers ?? []),
+      ...(detection.coversUnexplained ?? []),
+      ...(detection.disconnects ? suspectInstances(cluster).filter(mayLackPartner) : []),
+    ];
     const onNode = affected.filter(({ node }) => node === subject.node);
     return nodeOnset(subject.node, onNode, cluster);
   }

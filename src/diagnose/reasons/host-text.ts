@@ -34,3 +34,8 @@ export const hostFaultText = (fault: HostFault): string => {
 
 /** The reason that is displayed when no check of any node gets an answer, although ssh works. */
 export const SLOW_LINK = 'link from this host: slow or filtered';
+
+/** Replaces the impact on users when this host cannot observe it. */
+export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
+
+export const filteredText = (port: number): string => `port ${port} is filtered by a firewall`;

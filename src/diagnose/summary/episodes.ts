@@ -13,7 +13,8 @@ import type { FaultSeries } from '../../model/series.ts';
 import { BOOT_MS, hasEnded } from '../../model/series.ts';
 import { dependenciesOf, hardClosure } from '../../model/topology/graph.ts';
 import { elapsedOnNode, isRecurring } from '../../model/unit.ts';
-import { detectorOf, isPartOf } from '../detectors/list.ts';
+import { detectorOf } from '../detectors/list.ts';
+import { isPartOf } from '../link/recurrence.ts';
 
 /** A shorter pause does not end an episode, ms. */
 const LEAST_PAUSE_MS = 5000;
@@ -67,8 +68,11 @@ const withEpisode = (known: FaultSeries | undefined, cause: Finding, nowMs: numb
 
 /** A start is not a fault, and systemd counts the failures of units itself, so neither is counted as an episode. */
 const isCounted = (cause: Finding): boolean => {
-  const { isStarting, hasUnitsDown } = detectorOf(cause);
-  return !isStarting && !hasUnitsDown && cause.verdict !== 'unknown' && cause.after === undefined;
+  const { isStarting, hasUnitsDown, isQuotation } = detectorOf(cause);
+  // A quotation comes and goes with the choice of the best record.
+  return (
+    !isQuotation && !isStarting && !hasUnitsDown && cause.verdict !== 'unknown' && cause.after === undefined
+  );
 };
 
 /** Returns the histories of recurring faults for the next judgement. `before` is the previous result. */

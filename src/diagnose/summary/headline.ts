@@ -4,9 +4,9 @@
  */
 
 import { lagText } from '../../facts/own-lag.ts';
-import type { CauseParts, ClusterHealth, Headline } from '../../model/cluster.ts';
+import type { CauseLabel, CauseParts, ClusterHealth, Headline } from '../../model/cluster.ts';
 import type { Finding, Recurrence } from '../../model/finding.ts';
-import { causesOf } from '../../model/finding.ts';
+import { causesOf, suspectsOf } from '../../model/finding.ts';
 import { pick, unanimous } from '../../model/pick.ts';
 import { formatAge, formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
@@ -74,10 +74,24 @@ const rhythmText = ({ count, firstMs, lastMs }: Recurrence, nowMs: number): stri
   return `${count} times${within}, last ${formatAge(Math.max(0, nowMs - lastMs))} ago`;
 };
 
-const partsOfCause = (cause: Finding, nowMs: number): CauseParts => {
+const isExplainedByLog = ({ hasLoggedReason, suspects }: Finding): boolean =>
+  hasLoggedReason === true && suspects === undefined;
+
+const labelOf = (cause: Finding, top: Finding): CauseLabel => {
+  const causes = causesOf(top);
+  if (causes.some(({ id }) => id === cause.id))
+    return cause.isUnexplained && !isExplainedByLog(cause) ? 'symptom' : 'cause';
+  if (cause.isUnexplained && suspectsOf(cause, causes).length > 0) return 'symptom';
+  return causes.some(({ suspects }) => suspects?.includes(cause.id)) ? 'suspect' : 'also';
+};
+
+const partsOfCause = (cause: Finding, top: Finding, nowMs: number): CauseParts => {
   const { reason, log, obstacle, why, rhythm } = cause;
   return {
     ...pick(cause, 'id', 'where', 'isOlder', 'isUnexplained'),
+    // A web server also logs the errors of the application behind it.
+    ...(isExplainedByLog(cause) && { where: `logged by ${cause.where}` }),
+    label: labelOf(cause, top),
     why: joined(causeText(cause), rhythm && rhythmText(rhythm, nowMs)),
     // A full disk is the whole explanation, so the process's error message would add nothing.
     log: reason?.kind === 'host' ? undefined : (log ?? (obstacle === why ? undefined : obstacle)),
@@ -109,17 +123,22 @@ const causeTexts = (
   const topCauses = new Set(causesOf(top).map(({ id }) => id));
   // A starting instance is listed only if it is a cause of the first finding.
   const listed = causes.filter(({ id, verdict }) => verdict !== 'starting' || topCauses.has(id));
-  const parts = listed.map((cause) => partsOfCause(cause, cluster.atMs));
+  const parts = listed.map((cause) => partsOfCause(cause, top, cluster.atMs));
   // Several causes share one line only if they jointly cause the first finding.
   const isJoint = topCauses.size <= NAMED_CAUSES_MAX && topCauses.has(parts[0]?.id ?? '');
   const named = isJoint ? parts.filter(({ id }) => topCauses.has(id)) : parts.slice(0, 1);
-  const present = listed.filter((cause) => !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance);
+  const present = listed.filter(
+    (cause) => labelOf(cause, top) !== 'also' && !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance,
+  );
   const recovery = recoverySentence(causesOf(top), cluster.topology);
   const isUnexplained =
-    recovery === undefined && present.length > 0 && present.every((cause) => cause.isUnexplained);
+    recovery === undefined &&
+    present.length > 0 &&
+    present.every((cause) => cause.isUnexplained && !cause.hasLoggedReason);
   return {
     sentence: recovery ?? top.summary,
     cause: causeLine(named, parts.length - named.length),
+    causeLabel: named[0]?.label,
     causes: parts,
     isUnexplained: isUnexplained || undefined,
   };
@@ -149,18 +168,22 @@ export const headlineTexts = (
   const next = findings.find(
     ({ role, kind, verdict }) => kind !== top.kind && role !== 'cause' && verdict !== 'unknown',
   );
-  if (top.role === 'anomaly') return { ...common, sentence: top.summary, cause: next?.summary };
+  if (top.role === 'anomaly') return { ...common, sentence: top.summary, cause: top.detail ?? next?.summary };
+  const unrelated =
+    isFault(top) && top.isUnexplained ? causes.find(({ inMaintenance }) => !inMaintenance) : undefined;
   return {
     ...common,
     sentence: top.summary,
     cause: top.role === 'warning' ? next?.summary : top.detail,
-    isUnexplained: top.isUnexplained || undefined,
+    ...(unrelated && { cause: unrelated.summary, causeLabel: 'also' }),
+    ...(top.role === 'symptom' && top.detail && { causeLabel: 'cause' }),
+    isUnexplained: (top.isUnexplained && top.priority !== 'log-errors') || undefined,
     remedy: top.advice?.text,
   };
 };
 
-/** The sentence, with a remark if only symptoms are known. `hasRecentChange`: the caller shows a change as a clue. */
-export const wholeSentence = ({ sentence, isUnexplained }: Headline, hasRecentChange = false): string =>
-  isUnexplained
-    ? `${sentence} ${hasRecentChange ? 'Likely cause: the change below.' : 'No cause found.'}`
-    : sentence;
+/** The sentence, with a remark on its cause. `hasLikelyChange`: the caller shows a change that is the likely cause. */
+export const wholeSentence = ({ sentence, isUnexplained }: Headline, hasLikelyChange = false): string => {
+  if (hasLikelyChange) return `${sentence} Likely cause: the change below.`;
+  return isUnexplained ? `${sentence} No cause found.` : sentence;
+};

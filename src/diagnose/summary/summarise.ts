@@ -5,12 +5,10 @@
 
 import type { Cluster, ClusterHealth, Verdict } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { causesOf, instanceSubject, subjectName } from '../../model/finding.ts';
+import { causesOf, instanceSubject, subjectName, suspectsOf } from '../../model/finding.ts';
 import { maintenanceFor } from '../../model/maintenance.ts';
 import { share } from '../../model/share.ts';
-import { detectorOf } from '../detectors/list.ts';
 import { worst } from '../health/rollup.ts';
-import { likelyRoot } from '../link/likely-root.ts';
 import { isFault } from '../rank.ts';
 import { nextSeries } from './episodes.ts';
 import { headlineTexts } from './headline.ts';
@@ -50,14 +48,11 @@ const verdictWithoutMaintenance = (
   return isCovered ? worst([others, headerVerdictOf(rest)]) : undefined;
 };
 
-/** The causes in the order of the findings that they explain, but with the most likely root first. */
-const orderCauses = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
-  const causes = [...new Set(findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : [])))];
-  const present = causes.filter((cause) => !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance);
-  const root = likelyRoot(present, cluster);
-  return [
-    ...new Set([...(root ? [root] : []), ...causes, ...findings.filter(({ role }) => role === 'cause')]),
-  ];
+/** The causes in the order of the findings that they explain. The suspects of the first one come before it. */
+const orderCauses = (findings: readonly Finding[]): readonly Finding[] => {
+  const all = findings.filter(({ role }) => role === 'cause');
+  const ofFaults = findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : []));
+  return [...new Set([...suspectsOf(ofFaults[0], all), ...ofFaults, ...all])];
 };
 
 /** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
@@ -72,7 +67,7 @@ export const summarise = (
     ranked.map((finding) => share(known.get(finding.id), finding)),
   );
   const current = new Map(ranked.map((finding, index) => [finding, findings[index] ?? finding]));
-  const causes = orderCauses(ranked, cluster).map((cause) => current.get(cause) ?? cause);
+  const causes = orderCauses(ranked).map((cause) => current.get(cause) ?? cause);
   const warnings = findings.filter(({ role, verdict, isUnexplained }) =>
     role === 'warning' ? verdict === 'degraded' : role === 'anomaly' || (role === 'symptom' && isUnexplained),
   );

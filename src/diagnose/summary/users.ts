@@ -18,8 +18,6 @@ import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { requestsText } from '../detectors/requests.ts';
-import { failingRequests, failingRequestsText, trafficText } from '../detectors/traffic.ts';
 import { tightestQuorum } from '../health/rollup.ts';
 import { ownVerdict } from '../health/split.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
@@ -27,6 +25,8 @@ import { isDegradedButAnswering } from '../impact/service-impact.ts';
 import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/user-impact.ts';
 import { isFault, isPeripheral } from '../rank.ts';
 import { shortText, soleCheckReason } from '../reasons/text.ts';
+import { requestsText } from '../signals/entry-points.ts';
+import { failingRequests, failingRequestsText, trafficText } from '../signals/requests.ts';
 
 const NOT_KNOWN = 'The impact on users is not known.';
 

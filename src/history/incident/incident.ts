@@ -4,8 +4,8 @@
  * same time. A report is rendered from it. Pure.
  */
 
-import { failingRequests } from '../../diagnose/detectors/traffic.ts';
 import { presentEffects } from '../../diagnose/impact/user-impact.ts';
+import { failingRequests } from '../../diagnose/signals/requests.ts';
 import { ourTimeAt } from '../../facts/node-clock.ts';
 import type { Change, Changes } from '../../model/change.ts';
 import type { CapabilityState, Cluster, ServiceState } from '../../model/cluster.ts';

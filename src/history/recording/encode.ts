@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
+import { SLOWER_CHECK } from '../../diagnose/signals/delays.ts';
 import { readAnswer } from '../../facts/answer.ts';
 import { isRestartMessage } from '../../facts/crash-series.ts';
 import { mayExplain } from '../../logs/error-line.ts';
@@ -77,7 +78,7 @@ const checkOf = ({ target, history, ...facts }: CheckFacts) => {
     indexes[name] = index === -1 ? results.push(result) - 1 : index;
   }
   const { failuresInRow, passesInRow } = facts;
-  const limitMs = target.spec.slowMs ?? DEFAULT_SLOW_MS;
+  const limitMs = Math.min(SLOWER_CHECK.leastMs, target.spec.slowMs ?? DEFAULT_SLOW_MS);
   const isGood = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
   return {
     results,

@@ -61,3 +61,14 @@ export const classify = (result: LoggedResult, rules: readonly OutcomeRule[]): C
 /** Whether the server has failed the request: with an error, by breaking off, or by not answering until the client left. */
 export const isServerError = (outcome: string): boolean =>
   outcome.startsWith('5') || outcome === 'abandoned' || outcome === 'cut';
+
+/** The number of requests for one path with one outcome. `Classified` lists the outcomes. */
+export type RequestCount = {
+  readonly path: string;
+  readonly outcome: string;
+  readonly count: number;
+  /** The mean duration of these requests, if the log has it. */
+  readonly meanMs?: number | undefined;
+  /** Set if a single client has nearly all failures of the path: where other clients were served at that time. */
+  readonly othersServed?: 'same-path' | 'other-paths' | undefined;
+};

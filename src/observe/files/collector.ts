@@ -1,6 +1,7 @@
 /** Collects what the services of a node write to their log files, and the requests that they log to the journal. */
 
 import { arrivalOf, DELAY_MAX_MS } from '../../logs/access/arrival.ts';
+import type { RequestCount } from '../../logs/access/outcome.ts';
 import { countLines, lastErrorMs, type Tally } from '../../logs/error-tally.ts';
 import { fileEntries } from '../../logs/file-lines.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
@@ -8,7 +9,6 @@ import {
   addRequests,
   INTERVAL_MS,
   newRequestHistory,
-  type RequestCount,
   type RequestHistory,
   trafficOf,
 } from '../../logs/request-history.ts';
@@ -193,8 +193,8 @@ const datedRequests = ({ range, content }: Result, times: ReadingTimes) => {
   const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
   // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
   const weight = times.nowMs - times.previousMs > 4 * INTERVAL_MS ? 1 : 1 + skipped / bytes;
-  const requests = content.requests.map(({ path, outcome, count, othersServed, loggedMs }) => {
-    return { path, outcome, othersServed, count: count * weight, atMs: arrival.atMsOf(loggedMs) };
+  const requests = content.requests.map(({ path, outcome, count, othersServed, meanMs, loggedMs }) => {
+    return { path, outcome, othersServed, meanMs, count: count * weight, atMs: arrival.atMsOf(loggedMs) };
   });
   const flushes = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
   return { requests, delayMs: Math.max(arrival.delayMs, ...flushes) };

@@ -3,8 +3,9 @@
  * addresses and query strings never leave the node, and passes on the last of the other lines.
  */
 
+import type { RequestCount } from '../../logs/access/outcome.ts';
 import { classify, type OutcomeRule } from '../../logs/access/outcome.ts';
-import { INTERVAL_MS, type RequestCount } from '../../logs/request-history.ts';
+import { INTERVAL_MS } from '../../logs/request-history.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
 import { type Command, type Lines, marker, splitAtMarkers } from '../systemd/parts.ts';
 import { asOneLine, awkPrograms } from './awk-programs.ts';

@@ -7,12 +7,13 @@ import { changesCollector } from '../systemd/changes.ts';
 import type { Collector } from '../systemd/collector.ts';
 import { conditionsCollector } from '../systemd/conditions.ts';
 import { diagnosticsCollector } from '../systemd/diagnostics.ts';
+import { limitsCollector } from '../systemd/limits.ts';
 import { logErrorsCollector } from '../systemd/log-errors.ts';
 import { backlogCollector, logSamplesCollector } from '../systemd/log-samples.ts';
 import { manifestCollector } from '../systemd/manifest.ts';
 import { processStatsCollector } from '../systemd/process-stats.ts';
 import { programsCollector } from '../systemd/programs.ts';
-import { queuesCollector, waitsCollector } from '../systemd/queues.ts';
+import { queuesCollector } from '../systemd/queues.ts';
 import { relationsCollector } from '../systemd/relations.ts';
 import { restartsCollector } from '../systemd/restarts.ts';
 import { rightsCollector } from '../systemd/rights.ts';
@@ -24,6 +25,7 @@ import { unitContentsCollector } from '../systemd/unit-contents.ts';
 import { unitListCollector } from '../systemd/unit-list.ts';
 import { unitSettingsCollector } from '../systemd/unit-settings.ts';
 import { accountsCollector } from '../systemd/user-units.ts';
+import { waitsCollector } from '../systemd/waits.ts';
 
 export const COLLECTORS: readonly Collector[] = [
   relationsCollector,
@@ -46,6 +48,7 @@ export const COLLECTORS: readonly Collector[] = [
   logFilesCollector,
   queuesCollector,
   waitsCollector,
+  limitsCollector,
   manifestCollector,
   changesCollector,
   backlogCollector,

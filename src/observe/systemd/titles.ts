@@ -3,8 +3,14 @@
  * role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the results
  * of the rules leave this file.
  */
+
+import { instanceOfUnit } from '../../diagnose/signals/delays.ts';
+import { waitStates, waitsFor } from '../../diagnose/signals/waits.ts';
 import { pause } from '../../lib/pause.ts';
+import type { ClusterHealth } from '../../model/cluster.ts';
 import type { InnerFault, TitleReading, TitleRules } from '../../model/inside.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { assessmentOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
@@ -52,28 +58,57 @@ type State = {
   dueMs: number;
 };
 
-type Watched = { readonly unit: UnitFacts; readonly rules: TitleRules };
+type Watched = {
+  readonly unit: UnitFacts;
+  readonly rules: TitleRules;
+  /** Slow requests are traced to the unit. */
+  readonly isAwaited: boolean;
+};
+
+const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
+  const [written, awaited] = archive
+    ? [archive.written, archive.awaited].map((one) => matching(processes, one)[0])
+    : [];
+  return {
+    ...(written && { writtenSegment: written.quoted }),
+    ...(awaited && { awaitedSegment: awaited.quoted }),
+  };
+};
+
+const isAwaitedOn = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
+  const instance = instanceOfUnit(cluster, node, unit);
+  return (
+    instance !== undefined &&
+    waitsFor(cluster).has(instance) &&
+    waitStates(cluster).get(instance)?.delay.isHarmful === true
+  );
+};
 
 /** Applies the rules to one listing. `isMatched`: a rule matches now. `isOpen`: a match is too recent to count yet. */
 const applyRules = (watched: readonly Watched[], all: readonly Process[], state: State, nowMs: number) => {
   const matchedSince = new Map<string, number>();
-  const results = watched.map(({ unit: { unit, id = unit, invocation }, rules }) => {
+  const results = watched.map(({ unit: { unit, id = unit, invocation }, rules, isAwaited }) => {
     const processes = all.filter((one) => one.unit === id);
     const before = state.readings.find((one) => one.unit === unit && one.invocation === invocation)?.fault;
+    // A replica that moves on to the next segment makes progress, so its matches begin anew.
+    const segments = segmentsIn(processes, rules);
     /** Returns the matching processes, sorted by how long they have matched, longest first. */
     const track = (pattern: string) =>
       matching(processes, pattern)
         .map((match) => {
-          const key = `${invocation} ${match.pid} ${pattern}`;
+          const key = `${invocation} ${match.pid} ${pattern} ${segments.awaitedSegment}`;
           const sinceMs = state.matchedSince.get(key) ?? nowMs;
           matchedSince.set(key, sinceMs);
           return { ...match, sinceMs };
         })
         .toSorted((a, b) => a.sinceMs - b.sinceMs);
-    const matches = rules.faults.flatMap(({ has, with: companion, lacks, ...fault }) => {
-      const [first] = lacks !== undefined && matching(processes, lacks).length > 0 ? [] : track(has);
+    const matches = rules.faults.flatMap(({ has, with: companion, lacks, blocks, ...fault }) => {
+      const [first, second] = lacks !== undefined && matching(processes, lacks).length > 0 ? [] : track(has);
       const [other] = first === undefined || companion === undefined ? [first] : track(companion);
-      return first && other ? { fault, first, other, sinceMs: Math.max(first.sinceMs, other.sinceMs) } : [];
+      const isHarmful = blocks === undefined || isAwaited || (blocks === 'anybody' && second !== undefined);
+      return first && other && isHarmful
+        ? { fault, first, other, sinceMs: Math.max(first.sinceMs, other.sinceMs) }
+        : [];
     });
     // A known fault continues while sessions time out and others take their place.
     const lasting = matches.find(({ fault, sinceMs }) =>
@@ -88,7 +123,7 @@ const applyRules = (watched: readonly Watched[], all: readonly Process[], state:
       sinceMs: lasting.fault.kind === before?.kind ? before.sinceMs : lasting.sinceMs,
     };
     const role = rules.roles?.find(({ has }) => matching(processes, has).length > 0)?.role;
-    const reading = { unit, invocation, ...(role && { role }), ...(fault && { fault }) };
+    const reading = { unit, invocation, ...segments, ...(role && { role }), ...(fault && { fault }) };
     return { reading, isMatched: matches.length > 0 };
   });
   state.matchedSince = matchedSince;
@@ -115,7 +150,8 @@ export const titlesCollector = defineCollector({
   read: async ({ shell, clock, cluster, node, topology, snapshot, plans }, state) => {
     const watched = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
       const rules = serviceByUnit(topology, unit.unit)?.titles;
-      return rules ? { unit, rules } : [];
+      const isAwaited = cluster !== undefined && isAwaitedOn(assessmentOf(cluster), node.name, unit);
+      return rules ? { unit, rules, isAwaited } : [];
     });
     if (watched.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
     const invocations = watched.map(({ unit }) => unit.invocation).join();

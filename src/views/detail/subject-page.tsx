@@ -31,7 +31,7 @@ import { ProcessSection } from './process-section.tsx';
 import { AboutSection, DependsSection, InstanceList, QuorumSection, StopField } from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
 import { LinkTrouble, UnitSection } from './unit-section.tsx';
-import { AskedSection, WhySection } from './why-section.tsx';
+import { AskedSection, ServiceWhySection, WhySection } from './why-section.tsx';
 
 type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 
@@ -101,6 +101,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
         <Field label="name">{spec?.longName}</Field>
         <Field label="level">{level && `${level.number || ''} ${level.title}`.trim()}</Field>
       </Background>
+      <ServiceWhySection service={service} />
       <QuorumSection service={service} />
       <Section title="Nodes">
         <InstanceList instances={service.instances.flatMap((id) => instances.get(id) ?? [])} namedBy="node" />

@@ -3,7 +3,7 @@
 import { Box } from 'ink';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
-import { evidenceFor } from '../../diagnose/clues/evidence.ts';
+import { chainThrough } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import {
   evidenceText,
@@ -12,11 +12,12 @@ import {
   uncertaintySeconds,
 } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { waitStates } from '../../diagnose/signals/waits.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import type { InstanceState } from '../../model/cluster.ts';
+import type { InstanceState, ServiceState } from '../../model/cluster.ts';
 import { type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
-import { causeOf } from '../../model/lookup.ts';
+import { assessmentOf, causeOf, membersOf } from '../../model/lookup.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
@@ -36,7 +37,7 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   const state = useAppState();
   const { because } = useTheme().symbols;
   const { cluster } = shown(state);
-  const evidence = evidenceFor(cluster, instance.id);
+  const evidence = chainThrough(cluster, instance);
   // A root cause on its own would only repeat the instance's state.
   const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
   const finding = [causeOf(cluster, instance), ...cluster.warnings].find(
@@ -66,6 +67,20 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
         ))}
     </Section>
   );
+};
+
+/** On the page of a service: the chain through one of its instances, if slow or failing requests pass it. */
+export const ServiceWhySection = ({ service }: { readonly service: ServiceState }) => {
+  const { cluster } = shown(useAppState());
+  const onTheWay = new Set(
+    [...waitStates(assessmentOf(cluster))].flatMap(([{ id, verdict }, { delay }]) =>
+      verdict === 'ok' || delay.source !== 'errors' ? id : [],
+    ),
+  );
+  const instance = membersOf(cluster, service.name).find(
+    (one) => onTheWay.has(one.id) && chainThrough(cluster, one).length > 1,
+  );
+  return instance ? <WhySection instance={instance} /> : null;
 };
 
 export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {

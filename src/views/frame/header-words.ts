@@ -1,8 +1,8 @@
 /** Computes the texts of the header's first row, and the evidence that stands below a healthy verdict. Pure. */
 
-import { instanceTraffic, trafficText } from '../../diagnose/detectors/traffic.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
+import { instanceTraffic, trafficText } from '../../diagnose/signals/requests.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { formatAge, formatClock, formatDate, formatDateTime, plural } from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';

@@ -4,6 +4,7 @@
  */
 
 import type { Clue } from '../../diagnose/clues/clues.ts';
+import { blamesChange } from '../../diagnose/clues/clues.ts';
 import { wholeSentence } from '../../diagnose/summary/headline.ts';
 import type { CauseParts, Cluster } from '../../model/cluster.ts';
 import { maintenanceLines } from '../../model/maintenance.ts';
@@ -106,13 +107,13 @@ const earlierTrouble = (state: AppState): readonly Item[] => {
 /** The notes of a headline that lists no causes. */
 const remarksOf = (state: AppState): readonly Item[] => {
   const { verdict, headline } = shown(state).cluster;
-  const { causes, cause, remedy, isUnexplained } = headline;
+  const { causes, cause, remedy, causeLabel = 'note' } = headline;
   if (causes !== undefined) return [];
   // Without services, the tree has space for the whole remedy, and shows it.
   const next =
     remedy !== undefined && state.topology.services.length > 0 ? [{ label: 'next', text: remedy }] : [];
   if (cause === undefined) return verdict === 'ok' ? [...earlierTrouble(state), ...next] : next;
-  return [{ label: verdict === 'ok' || isUnexplained ? 'note' : 'cause', text: cause }, ...next];
+  return [{ label: causeLabel, text: cause }, ...next];
 };
 
 /** Returns notes on the first `max` maintenance entries, and on a problem of this host. */
@@ -143,7 +144,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   const { depth, users: impact = depth, isUnexplained } = cluster.headline;
   const { place, extend, fits, free, linesOf, rowsFor, rowsOf } = createBudget(columns, rows);
   const clues = firstCluesOf(state);
-  const hasChange = clues.slice(0, 2).some(({ label }) => label === 'change');
+  const hasChange = blamesChange(cluster, clues.slice(0, 2));
   const sentence: Item = { text: wholeSentence(cluster.headline, hasChange && rows > 4) };
   const users: Item = { text: impact ?? '' };
   place(sentence, ...(impact ? [users] : []));
@@ -154,7 +155,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
   const hasStep = !isEvidenceFirst && free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
   const items = open.map((parts) => ({
     parts,
-    label: isUnexplained || (parts.isUnexplained && open.length > 1) ? 'symptom' : 'cause',
+    label: parts.label,
     text: causeText(parts, []),
   }));
   // A second row for the first cause's error matters more than a further cause.

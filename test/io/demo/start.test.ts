@@ -134,10 +134,10 @@ test('first-boot: ports open one after the other', async () => {
 test('slow: the answer comes late', async () => {
   const demo = await startTestDemo({ scenario: 'slow' });
   demo.advanceTo(5000);
-  const endpoint = demo.world.endpoint('node02', 'lightningstor');
+  const endpoint = demo.world.endpoint('node02', 'flaredb');
   expect(endpoint.kind === 'open' && endpoint.delayMs).toBeGreaterThan(0);
-  expect((await get(demo, 'node02', 9093, '/health')).status).toBe(200);
-  await expect(get(demo, 'node02', 9093, '/health', 200)).rejects.toThrow('silent');
+  expect((await get(demo, 'node02', 2479, '/health')).status).toBe(200);
+  await expect(get(demo, 'node02', 2479, '/health', 200)).rejects.toThrow('silent');
 });
 
 test('cert-expiry: one certificate is refused, another expires in some days', async () => {

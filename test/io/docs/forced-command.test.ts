@@ -31,12 +31,13 @@ import { hostCommand } from '../../../src/observe/systemd/host.ts';
 import { journalctl } from '../../../src/observe/systemd/journal.ts';
 import { queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
+import { cgroupCommand, LIMIT_PARTS } from '../../../src/observe/systemd/limits.ts';
 import { readManifest } from '../../../src/observe/systemd/manifest.ts';
 import { partsLine } from '../../../src/observe/systemd/parts.ts';
 import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/systemd/process-stats.ts';
 import { pm2LogParts } from '../../../src/observe/systemd/programs.ts';
 import { showCommand } from '../../../src/observe/systemd/properties.ts';
-import { OUTGOING_COMMAND, QUEUES_COMMAND } from '../../../src/observe/systemd/queues.ts';
+import { QUEUES_COMMAND } from '../../../src/observe/systemd/queues.ts';
 import { catCommand, statusCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
 import { shellOn } from '../../../src/observe/systemd/shell.ts';
@@ -49,6 +50,7 @@ import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ABANDONED_COMMAND } from '../../../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
+import { WAIT_PARTS } from '../../../src/observe/systemd/waits.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
 
@@ -196,7 +198,13 @@ describe('the forced command', () => {
     ['the counting of requests', counting('/var/log/none.log'), /plasmatop:range\nread 0 0/],
     ['the connections in its queues', remoteCommand(ABANDONED_COMMAND), /ran ss/],
     ['its accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
-    ['its outgoing connections', remoteCommand(OUTGOING_COMMAND), /ran ss/],
+    ['its connections', partsLine(WAIT_PARTS), /plasmatop:end/],
+    ['its locks', partsLine(LIMIT_PARTS), /plasmatop:end/],
+    [
+      'its limits',
+      partsLine({ all: [cgroupCommand(['/system-db\\x2dpool.slice/db@1.service', '/system.slice'])] }),
+      /plasmatop:end/,
+    ],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('lets %s through', async (_, line, said) => {
     const end = await sent(line);

@@ -32,12 +32,11 @@ it.each([
 });
 
 it.each([
-  [{}, 1],
-  [{ job: true }, 0],
-  [{ system: true }, 0],
-])('failing requests beside a failed unit with %j have %d causes', (kind, count) => {
+  [{ needs: ['other'] }, 1],
+  [{}, 0],
+])('failing requests of a service with %j, beside a failed unit, have %d causes', (needs, count) => {
   const units = [failedAgo('other', 1000), unit('web')];
-  const world = looked(worldWith(1, { name: 'other', ...kind }, { name: 'web' }), 'node01', units);
+  const world = looked(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
   const atMs = world.nowMs;
   const failures = [
     { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, standing: 'new' } as const,

@@ -52,14 +52,15 @@ test('a new error is an anomaly by itself, and a warning while requests fail', (
   expect(judgedWith(errors).findings.map(({ role }) => role)).toEqual(['symptom', 'warning']);
 });
 
-test("the database's error comes before the web server's, and a failed request is not quoted", () => {
+test("the web server's error is the cause, the database's is a clue, and a failed request is not quoted", () => {
   const errors = [
     error('worker', '- - "GET /pay HTTP/1.1" 500 12'),
     error('worker', '{"msg":"handled request","size":0,"status":0}'),
     error('web', '[error] 58#58: *402 FastCGI sent in stderr: "PHP message: PHP Fatal error:  Uncaught'),
     error('database', 'ERROR:  no column'),
   ];
-  expect(quotedIn(errors)).toEqual(['database', 'web']);
+  expect(judgedWith(errors).causes).toMatchObject([{ kind: 'logged-error', services: ['web'] }]);
+  expect(quotedIn(errors)).toEqual(['database']);
 });
 
 test('a new line that is no error is a clue only if it began with the fault', () => {

@@ -9,14 +9,13 @@ import {
 } from '../../../src/act/outcome/requests.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
-import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
 import { topologyOf } from './shop.ts';
+import { causesWith, failure, judgedWith, traffic, worldWith } from './web-site.ts';
 import {
   type Answers,
   fail,
@@ -30,49 +29,6 @@ import {
   unit,
   worldOf,
 } from './world.ts';
-
-const SERVICES = ['database', 'pooler', 'app', 'web', 'proxy'];
-const NODES = ['node01', 'node02'];
-const site = topologyOf(`
-name: site
-services:
-  - { name: database, unit: database.service, checks: [{ id: port, kind: tcp, port: 5432 }] }
-  - { name: pooler, unit: pooler.service, needs: [database], checks: [{ id: port, kind: tcp, port: 6432 }] }
-  - { name: app, unit: app.service, needs: [pooler] }
-  - { name: web, unit: web.service, needs: [app], checks: [{ id: page, kind: http, port: 8080, path: /, status: [200, 404] }] }
-  - { name: proxy, unit: proxy.service, needs: [web], checks: [{ id: port, kind: tcp, port: 443 }] }
-`);
-
-const worldWith = (observations: readonly Observation[], answers?: Answers) => {
-  let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, answers);
-  for (const node of NODES) {
-    const units = SERVICES.map((name) => unit(name));
-    world = seen(looked(world, node, units), [{ kind: 'link', node, link: { state: 'up', sinceMs: START } }]);
-  }
-  return seen(world, observations);
-};
-const judgedWith = (...given: Parameters<typeof worldWith>) => judged(worldWith(...given));
-
-const causesWith = (...given: Parameters<typeof judgedWith>) =>
-  judgedWith(...given).causes.map(({ kind, subjects, explains, advice }) => ({
-    kind,
-    subjects: subjects.map(subjectName),
-    explains,
-    advice: advice?.text,
-  }));
-
-const failure = (more: Partial<RequestFailure> = {}): RequestFailure => ({
-  ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START, lastMs: START, standing: 'new' },
-  ...more,
-});
-const traffic = (node: string, ...units: readonly Partial<UnitTraffic>[]): Observation => ({
-  kind: 'traffic',
-  node,
-  answer: units.map((more) => ({
-    ...{ unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0, failures: [], workingPaths: [] },
-    ...more,
-  })),
-});
 
 describe('failing requests', () => {
   it('are an outage although every check passes, measured over all nodes', () => {
@@ -165,6 +121,12 @@ describe('after an action', () => {
     expect(worseRequests(failing(0.5), before)).toContain('50 %');
   });
 
+  it('errors are worse than slow requests, however many those were', () => {
+    const before = failedSharesOf(failing(0.9, { outcome: 'slow' }));
+    expect(worseRequests(failing(0.9, { outcome: 'slow' }), before)).toBeUndefined();
+    expect(worseRequests(failing(0.5), before)).toContain('50 %');
+  });
+
   const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
 
   it('silence is not taken for success, unless the silent service does not use the changed one', () => {
@@ -210,7 +172,7 @@ describe('after an action', () => {
   });
 });
 
-it('puts the repair of a failed service before a look behind the failing pages of another one', () => {
+it('blames a failed service for the pages of an unlinked one only if their error names it', () => {
   const unlinked = topologyOf(`
 name: site
 services:
@@ -224,11 +186,17 @@ services:
     unit('web'),
     unit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code' }),
   ]);
-  const cluster = judged(world);
-  expect(cluster.headline.causes).toMatchObject([{ where: 'pooler on node01' }, { isUnexplained: true }]);
-  expect(nextSteps(cluster).map(({ words }) => /pooler|behind web/u.exec(words)?.[0])).toEqual([
-    'pooler',
-    'behind web',
+  const labelsWith = (text: string) => {
+    const errors = [{ unit: 'web.service', text, priority: 3, sinceMs: START, perMinute: 60, isNew: true }];
+    const { headline } = judged(seen(world, [{ kind: 'logErrors', node: 'node01', answer: { errors } }]));
+    return headline.causes?.map(({ label, where }) => `${label} ${where}`);
+  };
+  expect(labelsWith('connection to 10.0.0.1, port 6432 failed: Connection refused')).toEqual([
+    'cause pooler on node01',
+  ]);
+  expect(labelsWith('connection to 192.0.2.7, port 443 failed: Connection refused')).toEqual([
+    'cause logged by web on node01',
+    'also pooler on node01',
   ]);
 });
 
@@ -296,7 +264,7 @@ describe('an accept queue', () => {
 
   it('is not needed to keep the blame on an outside host, while requests fail that have waited for it', () => {
     const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
-    const stalled = worldWith([queue, errors, waits('node02', {})]);
+    const stalled = worldWith([queue, errors, waits('node02', { waitMs: 9000 })]);
     const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
     expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
@@ -313,7 +281,7 @@ describe('an accept queue', () => {
     const toDatabase = waits('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });
     expect(causesWith([queue, toPooler, toDatabase])).toMatchObject([
       {
-        subjects: ['app@node02', 'pooler@node01', 'database@node01'],
+        subjects: ['database@node01'],
         advice: expect.stringContaining('database on node01'),
       },
     ]);
@@ -345,7 +313,9 @@ describe('an accept queue', () => {
     expect(causesWith([lock], allHang)).toMatchObject([
       { kind: 'inside', explains: ['web@node01', 'web@node02'] },
     ]);
-    expect(judgedWith([lock], allHang).headline.sentence).toBe('web fails on both nodes: timeout.');
+    expect(judgedWith([lock], allHang).headline.sentence).toBe(
+      'database is degraded on node01: a query waits.',
+    );
   });
 
   it('is not needed if pages hang, or if requests fail while connections cannot be established', () => {
@@ -354,7 +324,7 @@ describe('an accept queue', () => {
     ]);
     const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
     const toPooler = waits('node02', { host: '10.0.0.1', port: 6432, isConnecting: true });
-    expect(causesWith([errors, toPooler])).toMatchObject([{ subjects: ['app@node02', 'pooler@node01'] }]);
+    expect(causesWith([errors, toPooler])).toMatchObject([{ subjects: ['pooler@node01'] }]);
     expect(causesWith([errors, waits('node02', {})])).toEqual([]);
   });
 

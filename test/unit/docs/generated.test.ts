@@ -1,6 +1,7 @@
 /** Checks that docs/settings.md and docs/known-software.md are up to date. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { findingsDocument } from '../../../scripts/generate-findings-doc.ts';
 import {
   knownSoftwareDocument,
   RULES,
@@ -10,6 +11,7 @@ import { settingsDocument } from '../../../scripts/generate-settings-doc.ts';
 import { shippedSoftware } from '../../../src/config/topology/known.ts';
 
 it.each([
+  ['findings.md', findingsDocument],
   ['settings.md', settingsDocument],
   ['known-software.md', knownSoftwareDocument],
 ])('has an up-to-date docs/%s', (page, document) => {

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { addRequests, INTERVAL_MS, newRequestHistory, trafficOf } from '../../../src/logs/request-history.ts';
 
-/** So many intervals, each with these counts by "PATH OUTCOME". */
+/** So many intervals, each with these counts by "PATH OUTCOME" or "PATH OUTCOME MS". */
 type Phase = readonly [intervals: number, counts: Readonly<Record<string, number>>];
 
 const START = 1_765_400_000_000;
@@ -19,8 +19,8 @@ const trafficIn = (history: ReturnType<typeof newRequestHistory>, ...phases: rea
     for (let turn = 0; turn < intervals; turn += 1) {
       nowMs += INTERVAL_MS;
       const requests = Object.entries(counts).map(([key, count]) => {
-        const [path = '', outcome = ''] = key.split(' ');
-        return { path, outcome, count };
+        const [path = '', outcome = '', ms] = key.split(' ');
+        return { path, outcome, count, meanMs: ms ? Number(ms) : undefined };
       });
       addRequests(history, nowMs, requests);
     }
@@ -206,4 +206,22 @@ describe('silence', () => {
     expect(trafficAfter(HEALTHY, [2, {}]).silence).toBeUndefined();
     expect(trafficAfter([1, USUAL], [60, {}]).silence).toBeUndefined();
   });
+});
+
+it.each([
+  ['from 50 ms to 3 s', { '/a ok 50': 10 }, { '/a ok 3000': 10 }, true],
+  ['from 1 s to 4.5 s', { '/a ok 1000': 10 }, { '/a ok 4500': 10 }, true],
+  ['to 3 s on one server of three', { '/a ok 50': 12 }, { '/a ok 50': 8, '/a ok 3000': 4 }, true],
+  ['from 1 s to 2 s', { '/a ok 1000': 10 }, { '/a ok 2000': 10 }, false],
+  ['from 5 ms to 200 ms', { '/a ok 5': 10 }, { '/a ok 200': 10 }, false],
+  ['on beside a new long poll', { '/a ok 50': 10 }, { '/a ok 50': 7, '/poll slow 30000': 20 }, false],
+  ['on beside additional slow downloads', { '/a ok 50': 10 }, { '/a ok 50': 10, '/a ok 4000': 10 }, false],
+])('requests that go %s are compared with their past', (_, before, after, isSlow) => {
+  expect(isNewAfter([12, before], [4, after])).toBe(isSlow);
+});
+
+it('accepts a longer duration as the usual one after six hours', () => {
+  const isSlowAfter = (hours: number) =>
+    isNewAfter([12, { '/a ok 150': 10 }], [hours * 720, { '/a ok 800': 10 }]);
+  expect([1, 7].map(isSlowAfter)).toEqual([true, false]);
 });

@@ -16,6 +16,7 @@ const cause = (node: number, log?: string): CauseParts => ({
   why: 'failed, exit 3',
   age: '42 s',
   isOlder: true,
+  label: 'cause',
   log,
 });
 

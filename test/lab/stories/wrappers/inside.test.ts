@@ -56,14 +56,14 @@ it('finds a lock wait, a standby that cannot catch up, and a kill of PostgreSQL'
   );
   const titles = () => onHost(NODE, 'ps', '-o', 'args', '-C', 'postgres');
   await expect.poll(titles).toContain('idle in transaction');
-  await onHost(NODE, 'systemd-run', '--uid=postgres', 'psql', '-c', 'insert into t1 default values');
-  await expect.poll(titles).toContain('INSERT waiting');
+  await sh(NODE, `for i in 1 2; do systemd-run --uid=postgres psql -c 'insert into t1 default values'; done`);
+  await expect.poll(titles).toMatch(/INSERT waiting.*INSERT waiting/s);
   const at = bareDesk(['--nodes', NODE]);
   const { stdout } = await at.run('status');
   expect(stdout).toMatch(
     /17-main on node01: a query \(INSERT\) waits for a lock, .* \(idle in transaction\)/,
   );
-  expect(stdout).toContain('17-sb on node01: the standby receives no WAL');
+  expect(stdout).toMatch(/17-sb on node01: the standby (?:receives no WAL|does not stream)/);
 
   await sh(NODE, 'systemctl kill -s KILL --kill-whom=main postgresql@17-main');
   await expect.poll(() => sh(NODE, 'systemctl show -P ActiveState postgresql@17-main')).toBe('failed');

@@ -141,7 +141,7 @@ describe('causes', () => {
   test('are in the JSON output under stable names', () => {
     const json = jsonOf(world);
     expect(Object.keys(json.causes[0]).sort()).toEqual(
-      'changed clues explains grade id kind nodes services sinceMs subjects summary verdict where why'.split(
+      'causedBy chain changed clues explains grade id kind nodes services sinceMs subjects summary verdict where why'.split(
         ' ',
       ),
     );

@@ -61,7 +61,7 @@ test('a process that cannot work is down, although its port takes connections', 
 
 test.each([
   [['node01 node02:6379', 'node03 node02:6379'], 'redis on node02: port 6379 does not answer node01, node03'],
-  [['node01 node02:6379', 'node01 node03:6379'], 'redis on node02, node03: port 6379 does not answer node01'],
+  [['node01 node02:6379', 'node01 node03:6379'], 'node01: no connections between it and node02, node03'],
   [['node01 node02:6379', 'node03 node02:8080'], 'node02: no connections between it and node01, node03'],
   [
     ['node01 node02:2379', 'node02 node01:2379', 'node02 node03:2379'],

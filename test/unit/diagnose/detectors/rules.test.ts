@@ -42,3 +42,11 @@ test('no file outside the detectors names a kind', () => {
     );
   expect(named, 'give the detector a trait, and read it with detectorOf').toEqual([]);
 });
+
+test('no detector imports another one', () => {
+  const files = globSync('diagnose/detectors/*.ts', { cwd: src }).filter((file) => !file.endsWith('list.ts'));
+  const importsPeer = (file: string) =>
+    /from '\.\/(?!detector\.ts)/u.test(readFileSync(join(src, file), 'utf8'));
+  expect(files.length).toBeGreaterThan(10);
+  expect(files.filter(importsPeer)).toEqual([]);
+});

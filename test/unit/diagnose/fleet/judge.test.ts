@@ -4,6 +4,7 @@ import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { judgeFleet } from '../../../../src/diagnose/fleet/judge.ts';
 import { type Answers, type Fleet, hostIn, type Sample } from '../../../../src/diagnose/fleet/model.ts';
 import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
+import { topologyOf } from '../shop.ts';
 
 const topology = builtinTopology();
 const labels = { node: 'instance', group: 'rack' };
@@ -78,6 +79,29 @@ describe('a cluster that Prometheus watches', () => {
     expect(judge(failed(spread)).causes.map(({ sentence }) => sentence)).toEqual([
       'FlashDNS failed on 6 nodes in 3 groups.',
     ]);
+  });
+
+  it('traces a fault to a dependency on other nodes only if that works nowhere', () => {
+    const site = topologyOf(
+      '{ name: site, services: [{ name: db, unit: db.service }, { name: web, unit: web.service, needs: [db] }] }',
+    );
+    const causesWith = (databases: number) => {
+      const units = [
+        sample(databases, { rack: 'r1', name: 'db.service' }),
+        sample(5, { rack: 'r1', name: 'web.service' }),
+      ];
+      const answers = {
+        ...NOTHING,
+        ...racks(1),
+        units,
+        ...failed([
+          ['db', 1, 1],
+          ['web', 1, 2],
+        ]),
+      };
+      return judgeFleet({ topology: site, labels, answers }).causes.flatMap(({ services }) => services);
+    };
+    expect([causesWith(1), causesWith(2)]).toEqual([['db'], ['db', 'web']]);
   });
 
   it('does not name what a failed dependency on the same node explains', () => {

@@ -62,6 +62,7 @@ describe('a lost quorum', () => {
 
   test('has a headline with the loss, the impact on users and the cause', () => {
     expect(headline(world)).toEqual({
+      causeLabel: 'cause',
       verdict: 'down',
       sentence: 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
       users: 'New VMs, API logins, metrics, new networks and new volumes fail. Running VMs are not affected.',
@@ -127,6 +128,7 @@ describe('the headline', () => {
 
   test('names an unreachable node and the risk for the quorums', () => {
     expect(headline(rounds(healthy(), 8, darkOn('node02')))).toEqual({
+      causeLabel: 'cause',
       verdict: 'degraded',
       sentence: 'node02 is unreachable: 9 instances unknown. Quorum holds, 2 of 3.',
       users: 'Pods are degraded. One more failure loses the Chainfire or FlareDB quorum.',
@@ -184,6 +186,7 @@ describe('the headline', () => {
 
   test('reports no user impact when a service is down on one node only', () => {
     expect(headline(rounds(healthy(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
+      causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'PlasmaVMC is down on node02: refused.',
       users: 'No user impact: PlasmaVMC works on 2 of 3 nodes.',
@@ -220,6 +223,7 @@ describe('the headline', () => {
       target.instance === 'flashdns@node02' && target.spec.kind === 'dns' ? fail(atMs, 'timeout') : undefined,
     );
     expect(headline(world)).toEqual({
+      causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'FlashDNS is degraded on node02: timeout.',
       users: 'No user impact: FlashDNS works on 2 of 3 nodes.',
@@ -235,6 +239,7 @@ describe('the headline', () => {
         target.instance === 'fiberlb@node02' ? pass(target, atMs, {}, ms) : undefined;
     const world = rounds(healthy(), 2, slow(812));
     expect(headline(world)).toEqual({
+      causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'FiberLB is slow on node02.',
       users: 'No user impact: FiberLB works on 2 of 3 nodes.',
@@ -331,6 +336,7 @@ test('nodes without any unit of the topology belong to another cluster, and have
     );
   const refused = rounds(worldOf(2), 3, (_, atMs) => fail(atMs, 'refused'));
   expect(headline(without(refused, 'node01', 'node02'))).toEqual({
+    causeLabel: 'cause',
     verdict: 'down',
     sentence: 'PlasmaCloud is not installed on 2 nodes.',
     cause: 'wrong topology? To write one, run: plasmatop discover',

@@ -30,6 +30,7 @@ describe('before any service is known', () => {
 
   test('the headline is that no node can be read, with the words of ssh and the remedy', () => {
     expect(judged(unread('auth')).headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'No node can be read over ssh: login refused.',
       cause: 'ssh to node01 · what ssh said',
@@ -86,6 +87,7 @@ describe('a node of which no service was found', () => {
   test('is unknown if its systemd answers, but the search could not use what it told', () => {
     const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
     expect(judged(looked({ ...world, topology }, 'head', [])).headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'It is not known yet what runs on head.',
       cause: 'not found: the services of head',

@@ -87,6 +87,7 @@ describe('a quorum during start-up', () => {
     });
     expect(state.counts).toMatchObject({ ok: 24, starting: 3 });
     expect(state.headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'starting',
       sentence: 'Chainfire and 2 more are starting on node02: 24 of 27 instances ready.',
       cause: 'chainfire on node02 · 0:04 of about 0:10',
@@ -129,6 +130,7 @@ describe('dependent services during start-up', () => {
     const state = judged(booting(21_000));
     expect(state.counts).toMatchObject({ ok: 18, late: 1, blocked: 2, starting: 6 });
     expect(state.headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'late',
       sentence: 'Chainfire is late on node01: 18 of 27 instances ready.',
       cause: 'chainfire on node01 · 0:21 (expected 0:10)',
@@ -189,6 +191,7 @@ describe('the headline during start-up', () => {
   test('names the quorum that is forming and the service that all others wait for', () => {
     const world = everywhere(nothing(), (service) => (service === 'chainfire' ? begun(3000) : waiting));
     expect(judged(world).headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'starting',
       sentence: 'Cluster is starting: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
@@ -243,6 +246,7 @@ describe('the headline during start-up', () => {
       service === 'k8shost' ? begun(4000) : activeFor(60_000, 10_000),
     );
     expect(judged(world).headline).toEqual({
+      causeLabel: 'cause',
       verdict: 'starting',
       sentence: 'Cluster is starting: 24 of 27 instances ready.',
       cause: 'k8shost on node01 · 0:04 of about 0:15',

@@ -114,12 +114,12 @@ describe('the causes, in the order in which they are shown', () => {
     [
       'one is silent, and another one complains',
       { 'slurmd@node02': 'silent', 'web@node01': 'complains' },
-      ['slurmd on node02', 'web on node01'],
+      ['web on node01', 'slurmd on node02'],
     ],
     [
       'two complain',
       complaining('slurmd@node02', 'slurmd@node03', 'web@node01'),
-      ['web on node01', 'slurmd on node02, node03'],
+      ['slurmd on node02, node03', 'web on node01'],
     ],
   ])('%s', (_, faults, places) => {
     const { causes, cause } = during(faults).headline;
@@ -127,10 +127,10 @@ describe('the causes, in the order in which they are shown', () => {
     expect(cause?.split(' · ')[0]).toBe(places[0]);
   });
 
-  it('leave the sentence to the worst effect', () => {
-    const { sentence, cause } = during({ 'munge@node02': STOPPED, 'web@node01': 'complains' }).headline;
+  it('do not offer an unrelated fault as the cause of the worst effect', () => {
+    const { sentence, causes } = during({ 'munge@node02': STOPPED, 'web@node01': 'complains' }).headline;
     expect(sentence).toMatch(/^web fails on node01/u);
-    expect(cause).toMatch(/^munge on node02/u);
+    expect(causes).toMatchObject([{ label: 'symptom' }, { label: 'also', where: 'munge on node02' }]);
   });
 });
 

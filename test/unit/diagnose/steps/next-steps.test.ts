@@ -95,6 +95,7 @@ describe('the next steps', () => {
     ).toEqual([
       'read the log of k8shost on node02',
       'restart k8shost on node02 · 15 s',
+      'read the log of chainfire on node01',
       'restart chainfire on node01 · 30 s · last resort',
     ]);
   });

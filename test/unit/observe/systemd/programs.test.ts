@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import type { ProgramHistories } from '../../../../src/logs/program-events.ts';
 import { addLine, type Manager, programsAt } from '../../../../src/logs/program-events.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Blindness } from '../../../../src/observe/systemd/blind-spots.ts';
@@ -118,4 +119,16 @@ test('pm2: a log that cannot be read is a blind spot', async () => {
 
 test('a node without a manager is not asked', async () => {
   expect(await collect(unit('nginx'), () => '')).toMatchObject({ programs: [], commands: [] });
+});
+
+test.each([
+  [12_000, 'cycling'],
+  [1000, 'crashing'],
+])('a Docker container that ends after each %d ms is %s', (runMs, state) => {
+  const histories: ProgramHistories = new Map();
+  for (const turn of [0, 1, 2]) {
+    addLine(histories, 'docker', '39f53479d3a0 docker-0123456789ab.scope', turn * runMs);
+    addLine(histories, 'docker', '7ad2d189f7e9 docker-0123456789ab.scope', (turn + 1) * runMs);
+  }
+  expect(programsAt(histories, 3 * runMs)).toMatchObject([{ state }]);
 });

@@ -1,18 +1,7 @@
-/** Tests the reading of accept queues and of waiting connections, with the output of `ss` from Debian 12. */
+/** Tests the reading of accept queues, with the output of `ss` from Debian 12. */
 
-import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { parseQueues, parseWaits, queuesCollector } from '../../../../src/observe/systemd/queues.ts';
-
-/** Two PHP workers wait for a provider over TLS 1.3, while they hold idle connections to PgBouncer and Redis. */
-const OUTGOING = readFileSync(new URL('../../../fixtures/traffic/ss-outgoing.out', import.meta.url), 'utf8');
-
-it('tells connections that wait for an answer from idle ones', () => {
-  expect(parseWaits(OUTGOING.split('\n'), (host) => !host.startsWith('10.'))).toEqual([
-    { unit: 'php8.2-fpm.service', host: '203.0.113.10', port: 443, count: 2, isConnecting: false },
-    { unit: 'haproxy.service', host: '10.77.0.12', port: 8080, count: 2, isConnecting: false },
-  ]);
-});
+import { parseQueues, queuesCollector } from '../../../../src/observe/systemd/queues.ts';
 
 it('finds the queues of watched units on ports and on Unix sockets', () => {
   const lines = [

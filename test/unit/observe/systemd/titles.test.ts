@@ -6,7 +6,7 @@ import { titlesCollector } from '../../../../src/observe/systemd/titles.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
-import { unit } from '../../diagnose/world.ts';
+import { judged, seen, unit, worldOf } from '../../diagnose/world.ts';
 
 const topology = topologyOf(`
 name: t
@@ -15,7 +15,11 @@ services: [{ name: main, unit: postgresql@17-main.service }, { name: sb, unit: p
 const listing = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/inside/postgresql-${name}.txt`, import.meta.url), 'utf8');
 
-const AFTER_FIRST_READING = { facts: { titles: new Map([['node01', [{}]]]) } } as never;
+const AFTER_FIRST_READING = judged(
+  seen(worldOf(1, undefined, topology), [
+    { kind: 'titles', node: 'node01', answer: [{ unit: 'other.service' }] },
+  ]),
+);
 
 /** Returns a function that lets some seconds pass with one listing, and resolves with the last readings. */
 const watch = () => {
@@ -126,7 +130,7 @@ test('a restart of the standby begins the wait anew', async () => {
 test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () => {
   const lockRules = (name: string) => known(name).titles?.faults.filter(({ kind }) => kind === 'lock-wait');
   expect(lockRules('patroni')).toEqual(lockRules('postgresql'));
-  expect(lockRules('patroni')).toHaveLength(3);
+  expect(lockRules('patroni')).toHaveLength(4);
 });
 
 test('the roles are read anew for an action', async () => {
@@ -139,4 +143,9 @@ test('the roles are read anew for an action', async () => {
   expect(node.commands).toBe(before);
   await read({ ...run, plans: [{} as never] });
   expect(node.commands).toBe(before + 1);
+});
+
+test('a lock wait that blocks nobody else is no fault', async () => {
+  const alone = listing('locks').replaceAll(/(?:INSERT|SELECT) waiting/gu, 'idle');
+  expect(await faultsAfter(30, alone)).toEqual([undefined, undefined]);
 });

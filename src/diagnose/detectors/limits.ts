@@ -1,0 +1,284 @@
+/**
+ * Detects what holds a service back: a limit of its unit, a file lock, a slow network path, or a client that holds most
+ * of its connections. Healthy services meet these too, so each counts only if the graph traces slowness to it.
+ */
+
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { isUnhealthy, oncePerCluster } from '../../model/lookup.ts';
+import type { Group } from '../../model/pick.ts';
+import { groupsOf } from '../../model/pick.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
+import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import type { Flow, FlowLevel, NodeWaits, UnitLimit } from '../../model/traffic.ts';
+import { asSentence } from '../impact/user-impact.ts';
+import { delaysOf, hasBaseline, instanceOfUnit, withInstances } from '../signals/delays.ts';
+import { dependencyPaths } from '../signals/dependencies.ts';
+import type { NodeError } from '../signals/log-errors.ts';
+import { logErrorsOf } from '../signals/log-errors.ts';
+import { nodeAtAddress, waitStates, waitsFor } from '../signals/waits.ts';
+import type { Description, Detection, Detector } from './detector.ts';
+
+const TRAITS = { isCandidate: true, delaysCallers: true } as const;
+
+/** The fields that all these detections share. `label` is the word for a table cell. */
+const slowdownOf = (
+  instances: readonly InstanceState[],
+  why: string,
+  label: string,
+  sinceMs: number,
+): Detection => ({
+  subjects: instances.map(instanceSubject),
+  coversUnexplained: instances,
+  why,
+  obstacle: why,
+  reason: { kind: 'warning', text: why, label },
+  priority: 'instance-down',
+  impact: 'Requests are delayed, or fail.',
+  sinceMs,
+  changed: { fromMs: sinceMs - 30_000, toMs: sinceMs },
+});
+
+const ownerText = ({ owner }: UnitLimit): string =>
+  owner?.replace(/^docker-(\w{12})\w*\.scope$/u, 'container $1') ?? 'another process';
+
+const ofOwner = (limit: UnitLimit): string => (limit.owner === limit.unit ? '' : ` of ${ownerText(limit)}`);
+
+const pidText = ({ value }: UnitLimit): string => (value === undefined ? '' : ` (process ${value})`);
+
+type LimitRow = Description & {
+  readonly label: string;
+  /** Continues the name of the service. */
+  readonly predicate: (limit: UnitLimit) => string;
+  readonly remedy: (limit: UnitLimit) => string;
+};
+
+const LIMITS: Readonly<Record<UnitLimit['kind'], LimitRow>> = {
+  cpu: {
+    kind: 'cpu-limit',
+    title: 'CPU quota reached',
+    condition: 'A slow unit or its slice is throttled by CPUQuota in at least half of its periods.',
+    label: 'throttled',
+    predicate: (limit) => `is throttled by CPUQuota=${limit.value}%${ofOwner(limit)}`,
+    remedy: (limit) => `raise CPUQuota= of ${ownerText(limit)}, or find what uses the CPU time`,
+  },
+  memory: {
+    kind: 'memory-limit',
+    title: 'Memory limit reached',
+    condition:
+      'A slow unit or its slice keeps exceeding MemoryHigh, and waits for memory for a fifth of its time.',
+    label: 'throttled',
+    predicate: (limit) =>
+      `is throttled by MemoryHigh=${Math.round((limit.value ?? 0) / 1024 ** 2)}M${ofOwner(limit)}`,
+    remedy: (limit) => `raise MemoryHigh= of ${ownerText(limit)}, or find what uses the memory`,
+  },
+  tasks: {
+    kind: 'tasks-refused',
+    title: 'New tasks refused',
+    condition: 'The kernel refuses new processes or threads of a slow or failing unit because of TasksMax.',
+    label: 'task limit',
+    predicate: (limit) => `has reached TasksMax=${limit.value}${ofOwner(limit)}`,
+    remedy: (limit) => `raise TasksMax= of ${ownerText(limit)}, or find what uses the tasks`,
+  },
+  disk: {
+    kind: 'disk-wait',
+    title: 'Waiting for a disk',
+    condition: 'A slow unit has waited for a disk for 80 % of the last 10 s.',
+    label: 'slow disk',
+    predicate: () => 'waits for a disk most of the time',
+    remedy: () => 'find what keeps the disk busy (iostat -x 1)',
+  },
+  lock: {
+    kind: 'file-lock',
+    title: 'Waiting for a file lock',
+    condition:
+      'In two readings in a row, a slow unit waits for a file lock that a process outside the unit holds.',
+    label: 'file lock',
+    predicate: (limit) => `waits for a file lock that ${ownerText(limit)} holds`,
+    remedy: (limit) => `let ${ownerText(limit)}${pidText(limit)} finish, or stop it; lslocks names the file`,
+  },
+  suspended: {
+    kind: 'suspended-worker',
+    title: 'Worker or container suspended',
+    condition: 'A process or a container of a slow unit is stopped by a signal, or frozen.',
+    label: 'suspended',
+    predicate: (limit) => `has a suspended process${ofOwner(limit)}`,
+    remedy: (limit) => `find out why ${ownerText(limit)}${pidText(limit)} was suspended, and resume it`,
+  },
+};
+
+const unitLimits = oncePerCluster((cluster) => withInstances(cluster, cluster.facts.limits, (all) => all));
+
+const limitDetector = (limitKind: string, { label, predicate, remedy, ...row }: LimitRow): Detector => ({
+  ...row,
+  ...TRAITS,
+  ...(limitKind !== 'tasks' && { onlyDelays: true }),
+  detect: (cluster) => {
+    const limits = unitLimits(cluster).filter(({ kind }) => kind === limitKind);
+    return groupsOf(limits, (one) => `${one.instance.service} ${predicate(one)}`).map((same) => {
+      const [first] = same;
+      const instances = same.map(({ instance }) => instance);
+      const title = serviceTitle(cluster.topology, first.instance.service);
+      return {
+        ...slowdownOf(
+          instances,
+          `it ${predicate(first)}`,
+          label,
+          Math.min(...same.map(({ sinceMs }) => sinceMs)),
+        ),
+        summary: ({ place }) => `${title} on ${place} ${predicate(first)}.`,
+        // A process id is valid on one node only.
+        advice: ({ nodes }) =>
+          `on ${nodes}, ${remedy(same.length > 1 ? { ...first, value: undefined } : first)}`,
+      };
+    });
+  },
+});
+
+/** A slow flow. `peer` is the node at its other end, if that is in the cluster. */
+type SlowFlow = FlowLevel & { readonly instance: InstanceState; readonly peer: NodeName | undefined };
+
+const nodesOf = ({ instance, peer }: SlowFlow): readonly NodeName[] =>
+  peer ? [instance.node, peer] : [instance.node];
+
+const peerText = ({ host, port }: SlowFlow): string => (host === '' ? `the clients of port ${port}` : host);
+
+/** Describes slow flows by the nodes that all of them have in common. */
+const describePath = (flows: Group<SlowFlow>): Detection => {
+  const [first] = flows;
+  const all = [...new Set(flows.flatMap(nodesOf))].toSorted();
+  const common = all.filter((node) => flows.every((flow) => nodesOf(flow).includes(node)));
+  const nodes = common.length > 0 ? common : all;
+  const ends = first.peer === undefined ? [listNodes(nodes), peerText(first)] : nodes;
+  const path =
+    ends.length === 1
+      ? `to ${ends[0]}`
+      : `between ${first.peer && ends.length > 2 ? listNodes(ends) : ends.join(' and ')}`;
+  const ms = Math.max(...flows.map((flow) => flow.ms));
+  const why = ms > 0 ? `a round trip takes up to ${formatLatency(ms)}` : 'packets are lost and retransmitted';
+  const sinceMs = Math.min(...flows.map((flow) => flow.sinceMs));
+  return {
+    ...slowdownOf(
+      flows.map(({ instance }) => instance),
+      why,
+      'slow path',
+      sinceMs,
+    ),
+    subjects: nodes.map(nodeSubject),
+    mayBeEffect: true,
+    summary: `The network ${path} is slow: ${why}.`,
+    advice: `check the network ${path}: ping, mtr, tc qdisc, the MTU`,
+  };
+};
+
+/** An instance that waits for a peer loses its time there, and not on a path that leads elsewhere. */
+const isOnTheWay = ({ instance, host, peer }: SlowFlow, cluster: ClusterHealth): boolean =>
+  peer !== undefined ||
+  (waitStates(cluster).get(instance)?.hops ?? []).every(({ wait }) => wait.host === host);
+
+const slowPaths = (cluster: ClusterHealth): readonly Detection[] => {
+  const flows = withInstances(cluster, cluster.facts.waits, (facts) => facts.slowPaths)
+    .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
+    .map((flow) => ({ ...flow, peer: nodeAtAddress(cluster, flow.host, flow.instance.node) }))
+    .filter(({ peer, instance }) => peer !== instance.node)
+    .filter((flow) => isOnTheWay(flow, cluster));
+  return groupsOf(flows, (flow) => (flow.peer ? '' : peerText(flow))).map(describePath);
+};
+
+const CONNECTION_LIMIT =
+  /too many (?:\w+ )?(?:connections|clients|open files)|max[\w ]{0,16}(?:conn|clients)|connection (?:slots|limit)|connections are not enough/iu;
+
+/** The server fails its checks, or keeps its clients waiting. */
+const isStruggling = (server: InstanceState, cluster: ClusterHealth): boolean =>
+  isUnhealthy(server) ||
+  waitsFor(cluster).has(server) ||
+  delaysOf(cluster).some(({ instance, source }) => instance === server && source !== 'errors');
+
+const mainClients = oncePerCluster((cluster) =>
+  withInstances(cluster, cluster.facts.waits, (facts) => facts.mainClients),
+);
+
+type MainClient = NonNullable<NodeWaits['mainClients']>[number] & { readonly instance: InstanceState };
+
+/** The unit behind a main client's connections; undefined if they belong to several, or to a host that is not watched. */
+const poolOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHealth) => {
+  const node = nodeAtAddress(cluster, host, instance.node) ?? '';
+  const { pools = [], waits = [] } = cluster.facts.waits.get(node) ?? {};
+  const isToServer = (flow: Flow): boolean =>
+    flow.port === port && nodeAtAddress(cluster, flow.host, node) === instance.node;
+  const pool = pools.find((one) => isToServer(one) && one.count > count / 2);
+  const waiting = waits.find((one) => isToServer(one) && one.unit === pool?.unit)?.count ?? 0;
+  return pool && { ...pool, node, isWaiting: waiting > pool.count / 3 };
+};
+
+/** Names a main client. A proxy that has a main client itself only passes that one's connections on. */
+const clientText = (client: MainClient, cluster: ClusterHealth, followsProxy = true): string => {
+  const pool = poolOf(client, cluster);
+  if (pool === undefined) return 'one host outside the cluster';
+  const name = `${unitLabel(pool.unit)} on ${pool.node}`;
+  const origin =
+    followsProxy &&
+    mainClients(cluster).find(
+      ({ unit, instance, count }) =>
+        unit === pool.unit && instance.node === pool.node && count >= pool.count / 2,
+    );
+  return origin ? `${clientText(origin, cluster, false)} (through ${name})` : name;
+};
+
+/** Many connections are no fault by themselves: a pool has them, and so do the callers of a server that hangs. */
+const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean => {
+  const { instance, host } = client;
+  const pool = poolOf(client, cluster);
+  if (pool ? pool.isWaiting : nodeAtAddress(cluster, host, instance.node)) return false;
+  const reportsLimit = ({ name, text, isNew }: NodeError): boolean =>
+    isNew &&
+    CONNECTION_LIMIT.test(text) &&
+    (name === instance.service || dependencyPaths(cluster, name).has(instance.service));
+  if (logErrorsOf(cluster).some(reportsLimit)) return true;
+  // A load balancer outside the cluster always has most connections.
+  if (pool === undefined)
+    return delaysOf(cluster).some((delay) => delay.instance === instance && delay.source === 'queue');
+  const isUnwatchedUnit = instanceOfUnit(cluster, pool.node, pool.unit) === undefined;
+  return isStruggling(instance, cluster) && (hasBaseline(cluster, instance) || isUnwatchedUnit);
+};
+
+const describeMainClient = (client: MainClient, cluster: ClusterHealth): Detection => {
+  const { instance, port, count, total, sinceMs } = client;
+  const who = clientText(client, cluster);
+  const holds = `${who} holds ${Math.min(poolOf(client, cluster)?.count ?? count, count)} of the ${total} connections`;
+  return {
+    ...slowdownOf([instance], `${holds} to port ${port}`, 'connections', sinceMs),
+    summary: `${client.host === '' ? asSentence(holds) : holds} to ${serviceTitle(cluster.topology, instance.service)} on ${instance.node}.`,
+    advice: `find out why ${who} keeps so many connections open (ss -tn sport :${port} on ${instance.node})`,
+    mayBeEffect: true,
+  };
+};
+
+export const LIMIT_DETECTORS: readonly Detector[] = [
+  ...Object.entries(LIMITS).map(([kind, row]) => limitDetector(kind, row)),
+  {
+    kind: 'slow-network',
+    title: 'Slow network path',
+    condition:
+      'Half of the active connections between a slow service and a peer lose packets, or have a round trip of 100 ms (600 ms outside the cluster).',
+    ...TRAITS,
+    isNetworkFault: true,
+    onlyDelays: true,
+    detect: slowPaths,
+  },
+  {
+    kind: 'connections-held',
+    title: 'One client holds most connections',
+    condition:
+      'One client has at least six connections to a slow or failing server, more than half of all, and three times its usual number if that is known.',
+    ...TRAITS,
+    isInferred: true,
+    detect: (cluster) =>
+      mainClients(cluster)
+        .filter((client) => crowdsOutOthers(client, cluster))
+        .map((client) => describeMainClient(client, cluster)),
+  },
+];

@@ -1,0 +1,169 @@
+/** Detects where slow requests spend their time: in an instance that waits for nobody, or at a peer outside the cluster. */
+
+import { namedFault } from '../../facts/answer.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import { instancesAmong } from '../../model/lookup.ts';
+import type { Group } from '../../model/pick.ts';
+import { groupsOf } from '../../model/pick.ts';
+import type { FaultSeries } from '../../model/series.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
+import { mayLackPartner } from '../health/diagnostics.ts';
+import { type Delay, delaysOf } from '../signals/delays.ts';
+import { readRunningLog } from '../signals/log-errors.ts';
+import {
+  awaitedText,
+  DNS_PORT,
+  type Hop,
+  hopsText,
+  localBackends,
+  runsContainers,
+  SEVERE_WAIT_MS,
+  waitStates,
+  waitsFor,
+} from '../signals/waits.ts';
+import { tryRestart } from '../steps/proposal.ts';
+import type { Detection, Detector } from './detector.ts';
+
+/** A stall is mentioned for this many ms after its end, because workers that time out together empty the queue. */
+const RELAPSE_MS = 30_000;
+
+const signsAt = (instances: readonly InstanceState[], cluster: ClusterHealth): readonly Delay[] =>
+  delaysOf(cluster).filter(({ instance, text }) => text !== undefined && instances.includes(instance));
+
+/** "PHP-FPM on node01, node02", for the service of the first instance. */
+const titleOf = (instances: readonly InstanceState[], { topology }: ClusterHealth): string => {
+  const service = instances[0]?.service ?? '';
+  const nodes = new Set(instances.flatMap((one) => (one.service === service ? one.node : [])));
+  return `${serviceTitle(topology, service)} on ${listNodes([...nodes].toSorted())}`;
+};
+
+const stallOf = (instances: readonly InstanceState[], cluster: ClusterHealth): Detection => {
+  const sinceMs = Math.min(
+    ...instances.map((one) => waitStates(cluster).get(one)?.delay.sinceMs ?? cluster.atMs),
+  );
+  return {
+    subjects: instances.toSorted((a, b) => a.node.localeCompare(b.node)).map(instanceSubject),
+    coversUnexplained: instances,
+    reason: { kind: 'warning', text: 'requests are waiting', label: 'waiting' },
+    priority: 'instance-down',
+    impact: 'Requests wait, and may time out.',
+    sinceMs,
+    changed: { fromMs: sinceMs - 30_000, toMs: sinceMs },
+  };
+};
+
+const adviceFor = ({ from, to, wait }: Hop, awaited: string): string => {
+  if (to !== undefined) return `find out why ${awaited} does not answer in time`;
+  return wait.port === DNS_PORT
+    ? `check ${awaited}, and /etc/resolv.conf on ${from.node}`
+    : `check ${awaited}, which is outside the watched services; a restart will not help`;
+};
+
+/** Describes waits for one peer. The subject is that peer or, if it is not watched, its callers. */
+const describeWait = (hops: Group<Hop>, cluster: ClusterHealth): Detection => {
+  const [first] = hops;
+  const callers = hops.map(({ from }) => from);
+  const awaited = awaitedText(first, cluster);
+  const instances = first.to ? [first.to] : callers;
+  return {
+    ...stallOf(instances, cluster),
+    why: [hopsText(hops, cluster), signsAt(instances, cluster)[0]?.text].filter(Boolean).join(', and '),
+    summary: `${titleOf(callers, cluster)} is waiting for ${awaited}.`,
+    // The time may be spent behind a Unix socket, which has no timers.
+    isUnexplained:
+      first.to !== undefined &&
+      localBackends(first.to, cluster).length > 0 &&
+      !runsContainers(cluster, first.to),
+    advice: adviceFor(first, awaited),
+    // A short wait or a firewall before an outside host counts for less than a fault in a dependency.
+    mayBeEffect: first.to !== undefined || hops.every(({ wait }) => (wait.waitMs ?? 0) < SEVERE_WAIT_MS),
+  };
+};
+
+const PREDICATES: Readonly<Partial<Record<Delay['source'], string>>> = {
+  queue: 'does not keep up with its requests',
+  abandoned: 'leaves requests unanswered',
+};
+
+/** Describes instances of one service that are slow although they are not seen to wait for anybody. */
+const describeSigns = (signs: Group<Delay>, cluster: ClusterHealth): Detection => {
+  const instances = [...new Set(signs.map(({ instance }) => instance))];
+  const [{ source, text }] = signs;
+  return {
+    ...stallOf(instances, cluster),
+    why: text,
+    summary: `${titleOf(instances, cluster)} ${PREDICATES[source] ?? 'is slower than usual'}.`,
+    isUnexplained: true,
+  };
+};
+
+const describeEnded = (
+  { subjects, services: [name = ''], why }: FaultSeries,
+  cluster: ClusterHealth,
+): Detection => ({
+  subjects,
+  role: 'anomaly',
+  summary: `${serviceTitle(cluster.topology, name)} was stalled a moment ago, and may stall again: ${why}.`,
+});
+
+/** An instance that refuses connections or names its fault is described better by its checks. */
+const onlyHangs = (instance: InstanceState): boolean =>
+  instance.verdict === 'ok' || (mayLackPartner(instance) && !namedFault(instance.reason));
+
+/** The same service is seen to wait on another node, so the readings have probably only missed its wait here. */
+const waitsElsewhere = (end: InstanceState, cluster: ClusterHealth): boolean => {
+  const services = [end, ...localBackends(end, cluster)].map(({ service }) => service);
+  return (
+    end.verdict === 'ok' &&
+    signsAt([end], cluster).length === 0 &&
+    [...waitStates(cluster)].some(
+      ([{ service, node }, { hops }]) => hops.length > 0 && node !== end.node && services.includes(service),
+    )
+  );
+};
+
+const presentStalls = (cluster: ClusterHealth): readonly Detection[] => {
+  const hopsTo = waitsFor(cluster);
+  const ends = [...waitStates(cluster)].flatMap(([one, { hops }]) =>
+    hops.length === 0 && onlyHangs(one) ? one : [],
+  );
+  const waits = [
+    ...groupsOf(hopsTo.get(undefined) ?? [], ({ from, wait }) => `${from.service} ${wait.host} ${wait.port}`),
+    ...groupsOf(
+      ends.filter((end) => !waitsElsewhere(end, cluster)).flatMap((end) => hopsTo.get(end) ?? []),
+      ({ to }) => to,
+    ),
+  ];
+  const signs = signsAt(
+    ends.filter((end) => !hopsTo.has(end)),
+    cluster,
+  );
+  return [
+    ...waits.map((hops) => describeWait(hops, cluster)),
+    ...groupsOf(signs, ({ instance }) => instance.service).map((same) => describeSigns(same, cluster)),
+  ];
+};
+
+export const stalledService: Detector = {
+  kind: 'stalled',
+  title: 'Requests wait',
+  condition:
+    'Slow requests end at an instance or an outside host that does not answer in time. The signs are socket timers, an accept queue, clients that give up, or durations far above the past or the other nodes.',
+  isInferred: true,
+  isTransient: true,
+  isCandidate: true,
+  delaysCallers: true,
+  detect: (cluster, series) => {
+    const recent = series.find(
+      ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
+    );
+    return recent && delaysOf(cluster).length === 0
+      ? [describeEnded(recent, cluster)]
+      : presentStalls(cluster);
+  },
+  inspect: readRunningLog,
+  steps: (cause, cluster) =>
+    cause.advice ? [] : tryRestart(cause, cluster, instancesAmong(cluster, cause.subjects)),
+};

@@ -1,0 +1,127 @@
+/**
+ * Passes the faults that Prometheus reports through the ordinary diagnosis. A fleet is too large for that as a whole,
+ * so each distinct set of faults on a node is evaluated once, beside one node that stands for all others. Pure.
+ */
+
+import { emptyFacts, observe } from '../../facts/fold-facts.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { JudgeOptions } from '../../model/cluster-schema.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceId } from '../../model/inventory.ts';
+import type { Observation, ProbeResult, UnitFacts } from '../../model/observation.ts';
+import { groupsOf } from '../../model/pick.ts';
+import { expectedTargets, serviceByName } from '../../model/topology/graph.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import type { Topology } from '../../model/topology-schema.ts';
+import { judge } from '../judge.ts';
+import type { Fault, FaultKind, FleetService } from './model.ts';
+
+const FAULTY_NODE = 'faulty';
+const OTHER_NODES = 'others';
+const OPTIONS: JudgeOptions = {
+  fall: 1,
+  intervalMs: 2000,
+  timeoutMs: 1500,
+  firstPollMs: 0,
+  certificateWarnMs: 0,
+};
+
+type UnitState = Pick<UnitFacts, 'active' | 'sub' | 'result'>;
+
+const ACTIVE: UnitState = { active: 'active', sub: 'running', result: 'success' };
+const INACTIVE: UnitState = { active: 'inactive', sub: 'dead', result: 'success' };
+
+/** The state of the unit for each kind of fault. The other kinds mean that data are missing, and explain nothing. */
+const UNIT_STATES: Readonly<Partial<Record<FaultKind, UnitState>>> = {
+  failed: { active: 'failed', sub: 'failed', result: 'exit-code' },
+  stopped: INACTIVE,
+  inactive: INACTIVE,
+  starting: { active: 'activating', sub: 'start', result: 'success' },
+  stopping: { active: 'deactivating', sub: 'stop', result: 'success' },
+  'no-answer': ACTIVE,
+};
+
+/** The services of a node, each with its fault or with undefined if it works. */
+type ServiceFaults = ReadonlyMap<ServiceName, FaultKind | undefined>;
+
+/** Prometheus knows no roles and no boot steps, and only whether a probe succeeds. */
+const reducedTopology = (topology: Topology): Topology => ({
+  ...topology,
+  doors: undefined,
+  firstBoot: { ...topology.firstBoot, steps: [] },
+  services: topology.services.map(({ quorum: _quorum, replication: _replication, ...service }) => ({
+    ...service,
+    checks: [{ id: 'probe', kind: 'tcp', port: 1 }],
+  })),
+});
+
+const probeResult = (fault: FaultKind | undefined): ProbeResult => {
+  const timing = { atMs: 0, phases: { totalMs: 0 } };
+  return fault
+    ? { ...timing, ok: false, failure: { kind: 'refused', detail: 'the probe fails' } }
+    : { ...timing, ok: true, answer: { kind: 'tcp' } };
+};
+
+const evaluate = (topology: Topology, byNode: ReadonlyMap<NodeName, ServiceFaults>): Cluster => {
+  const nodes = [...byNode].map(([name, faults]) => ({
+    name,
+    address: name,
+    services: [...faults.keys()],
+    ports: new Map(),
+    tags: [],
+  }));
+  const inventory = { cluster: topology.name, nodes };
+  const targets = expectedTargets(topology, inventory);
+  const probes = targets.map(
+    ({ id, node, service }): Observation => ({
+      kind: 'probe',
+      check: id,
+      result: probeResult(byNode.get(node)?.get(service)),
+    }),
+  );
+  const snapshots = [...byNode].map(([node, faults]): Observation => {
+    const units = [...faults].map(([service, fault]) => ({
+      unit: serviceByName(topology, service)?.unit ?? '',
+      load: 'loaded',
+      ...((fault && UNIT_STATES[fault]) ?? ACTIVE),
+    }));
+    return { kind: 'units', node, snapshot: { atMs: 0, units } };
+  });
+  const facts = observe(emptyFacts(targets, nodes, 0), [...probes, ...snapshots]);
+  return judge({ topology, inventory, facts, options: OPTIONS, nowMs: 0 });
+};
+
+/** The faults that the causal graph traces to another service. A fault on nodes that are only counted stands alone. */
+export const explainedFaults = (
+  topology: Topology,
+  faults: readonly Fault[],
+  services: readonly FleetService[],
+): ReadonlySet<Fault> => {
+  const reduced = reducedTopology(topology);
+  const elsewhere: ServiceFaults = new Map(
+    services.map(({ name, down, total }) => [name, down === total ? 'failed' : undefined]),
+  );
+  const byNode = groupsOf(
+    faults.filter(({ kind }) => kind in UNIT_STATES),
+    (fault) => fault.node ?? fault,
+  );
+  const alike = groupsOf(byNode, (onNode) =>
+    onNode
+      .map(({ service, kind }) => `${service} ${kind}`)
+      .toSorted()
+      .join(),
+  );
+  const explained = alike.flatMap((nodes) => {
+    const here: ServiceFaults = new Map(nodes[0].map(({ service, kind }) => [service, kind]));
+    const { causes } = evaluate(
+      reduced,
+      new Map([
+        [FAULTY_NODE, here],
+        [OTHER_NODES, elsewhere],
+      ]),
+    );
+    const symptoms = new Set(causes.flatMap(({ explains }) => explains));
+    return nodes.flat().filter(({ service }) => symptoms.has(instanceId(service, FAULTY_NODE)));
+  });
+  return new Set(explained);
+};

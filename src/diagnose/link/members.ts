@@ -1,0 +1,96 @@
+/** Says which members of a service need a cause, and which are to blame for the state of their group. Pure. */
+
+import type { ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
+import { subjectWord } from '../../model/finding.ts';
+import { isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { isVoter, leadsOrFollows } from '../../model/votes.ts';
+import type { Detected } from '../detectors/detector.ts';
+import { reportsRefusal } from '../health/check-verdict.ts';
+import { isWorking } from '../health/quorum.ts';
+import { concurrentLeadersOf } from '../health/split.ts';
+import { ourSideFaultOf } from '../reasons/text.ts';
+
+/** The member is known to have no vote at present, and is not merely without data. */
+const givesNoVote = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  instance.raft === undefined &&
+  !isWorking(instance) &&
+  (instance.verdict !== 'unknown' || isOutOfReach(cluster, instance.node));
+
+const suggestsNoLeader = (reason: InstanceState['reason']): boolean =>
+  reason?.kind === 'answer' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
+
+/**
+ * The member runs, but reports that it is unhealthy or has no leader, as any member does that reaches too few peers. A
+ * request that needs a leader may hang meanwhile. A member that contradicts its group has a different fault.
+ */
+const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolean =>
+  verdict === 'degraded' &&
+  split === undefined &&
+  (raft === 'candidate' ||
+    checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
+
+/** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
+const awaitsOthers = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isWithoutPeers(instance);
+
+/** The members whose failure keeps a service from working; empty if none can be named. */
+export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly InstanceState[] => {
+  const members = membersOf(cluster, service);
+  const { quorum, primaries } = cluster.services.get(service) ?? {};
+  const leaders = concurrentLeadersOf({ quorum, primaries });
+  // A group that has lost its quorum serves nobody, whoever claims to lead it.
+  if (leaders.length > 0 && quorum?.standing !== 'lost')
+    return members.filter(({ node }) => leaders.includes(node));
+  if (quorum === undefined) {
+    const unavailable = members.filter(
+      ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isOutOfReach(cluster, node),
+    );
+    return unavailable.length > 0 ? unavailable : members.filter(isUnhealthy);
+  }
+  const voters = members.filter(isVoter);
+  const notVoting = voters.filter((member) => givesNoVote(member, cluster));
+  // A member that only reports the lack of a quorum is not to blame if the silent members explain that lack.
+  const silent = notVoting.filter((member) => !isWithoutPeers(member));
+  if (voters.length - silent.length < quorum.needed) return silent;
+  if (notVoting.length > 0) return notVoting;
+  // All members answer. If some have just restarted, the leader was among them, and an election will follow.
+  const leaderless = voters.filter((member) => !leadsOrFollows(member) || reportsRefusal(member));
+  const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
+  return starting.length > 0 ? starting : leaderless.filter(isUnhealthy);
+};
+
+/** The member fails only because too few other members are there to elect a leader. */
+export const lacksPartners = (
+  instance: InstanceState,
+  quorum: QuorumState,
+  cluster: ClusterHealth,
+): boolean => {
+  if (instance.verdict !== 'degraded') return false;
+  const isCutOff = quorum.standing === 'lost' && isWithoutPeers(instance);
+  if (!isCutOff && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
+  return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
+};
+
+/** The most common cause of a service's members. Of equally common ones, a fault of the service itself wins. */
+export const mostCommon = (
+  causes: readonly (Detected | undefined)[],
+  service: ServiceName,
+): Detected | undefined => {
+  const topicOf = ({ subjects: [subject], detector }: Detected): string =>
+    subject === undefined || subject.kind === 'node' ? detector.kind : subjectWord(subject);
+  const found = causes.filter((cause) => cause !== undefined);
+  const groups = [...Map.groupBy(found, topicOf)];
+  return groups.toSorted(
+    ([one, a], [other, b]) => b.length - a.length || Number(other === service) - Number(one === service),
+  )[0]?.[1][0];
+};
+
+/** Whether the instance fails, or a fault keeps it from being checked. */
+export const needsCause = (instance: InstanceState, cluster: ClusterHealth): boolean => {
+  // The first answers arrive one by one. A member that has lost its peers must not be blamed for answering first.
+  const isFirstPoll = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
+  const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
+  const isFailing = isUnhealthy(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
+  return isFailing && !(isFirstPoll && awaitsOthers(instance, cluster));
+};

@@ -1,0 +1,63 @@
+/** Recognises a present cause as one episode of a recurring fault. Pure. */
+
+import type { ClusterHealth } from '../../model/cluster.ts';
+import type { Finding } from '../../model/finding.ts';
+import { hasSubject } from '../../model/finding.ts';
+import { instancesAmong, isOutOfReach, isUnhealthy } from '../../model/lookup.ts';
+import type { Detected } from '../detectors/detector.ts';
+import { detectorOf } from '../detectors/list.ts';
+import { buildFinding } from './build.ts';
+
+/** Whether the present cause is an episode of a recurring fault. */
+const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): boolean =>
+  isPartOf(cause, { ...recurring, kind: episodeKind }) ||
+  (cause.kind === episodeKind && recurring.subjects.some((subject) => hasSubject(cause, subject)));
+
+/** A cause with the detections that were merged into it. */
+export type Cause = { readonly finding: Finding; readonly sources: readonly Detected[] };
+
+/**
+ * Gives each present cause the id and the `rhythm` (count and times) of the recurring fault of which it is an episode.
+ * A recurring fault that is between two episodes becomes a cause itself, unless its subjects have another problem.
+ */
+export const joinEpisodes = (
+  present: readonly Cause[],
+  recurring: readonly Detected[],
+  cluster: ClusterHealth,
+) => {
+  const causes = [...present];
+  for (const detection of recurring) {
+    const series = buildFinding([detection], [], cluster);
+    const sameId = causes.find(({ finding }) => finding.id === series.id);
+    const episode =
+      sameId ??
+      causes.find(
+        ({ finding }) => !finding.rhythm && isEpisodeOf(series, detection.episodeKind ?? '', finding),
+      );
+    if (episode !== undefined) {
+      const { finding, sources } = episode;
+      const { sinceMs, changed } = series.sinceMs < finding.changed.fromMs ? series : finding;
+      const joined = { ...finding, id: series.id, rhythm: series.rhythm, sinceMs, changed };
+      causes[causes.indexOf(episode)] = { finding: joined, sources };
+      continue;
+    }
+    const hasOtherProblem =
+      instancesAmong(cluster, series.subjects).some(
+        (one) => isUnhealthy(one) || isOutOfReach(cluster, one.node),
+      ) || causes.some(({ finding }) => series.subjects.some((subject) => hasSubject(finding, subject)));
+    if (!hasOtherProblem) causes.push({ finding: series, sources: [detection] });
+  }
+  return causes;
+};
+
+/**
+ * Whether `one` is merely a sign of `other`: `one` is transient, such as a failing check, and `other` is a definite
+ * fault that shares a service and a node with it.
+ */
+export const isPartOf = (one: FaultScope, other: FaultScope): boolean =>
+  detectorOf(one).isTransient === true &&
+  detectorOf(other).isTransient !== true &&
+  one.services.some((name) => other.services.includes(name)) &&
+  one.nodes.some((name) => other.nodes.includes(name));
+
+type FaultScope = Pick<Finding, 'kind' | 'nodes' | 'services'>;

@@ -1,0 +1,423 @@
+/**
+ * The rules of the causal graph, which decide whether one problem explains another. A rule needs a dependency, an
+ * observed wait, a shared node or group, or a log record. Time can only rule an edge out. Pure.
+ */
+
+import { suffersForPeer } from '../../facts/answer.ts';
+import { messageOf } from '../../logs/message.ts';
+import type { ClusterHealth, InstanceState, ServiceState, StepState } from '../../model/cluster.ts';
+import type { Basis, Subject } from '../../model/finding.ts';
+import { instanceSubject, serviceSubject, stepSubject, subjectName } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { hardClosure } from '../../model/topology/graph.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
+import { exitedWithError, isRecurring } from '../../model/unit.ts';
+import type { Detected } from '../detectors/detector.ts';
+import { isServing } from '../health/blocked.ts';
+import { mayLackPartner } from '../health/diagnostics.ts';
+import { failingFronts } from '../health/front-checks.ts';
+import { runsOnFaultyDisk } from '../health/host-faults.ts';
+import { instanceOfUnit } from '../signals/delays.ts';
+import type { DependencyPath } from '../signals/dependencies.ts';
+import { dependencyPaths } from '../signals/dependencies.ts';
+import type { NodeError } from '../signals/log-errors.ts';
+import { explainingErrors, isAboutConnection } from '../signals/log-errors.ts';
+import { hopsText, waitStates, waitsFor } from '../signals/waits.ts';
+import { createGraph, type Lead, type Rule } from './graph.ts';
+import { culpritsOf, lacksPartners, mostCommon, needsCause } from './members.ts';
+import { onsetOf } from './onset.ts';
+import { isTooEarly, isTooLate, namesInstance } from './relations.ts';
+
+type StepVertex = { readonly step: StepState; readonly node: NodeName };
+export type Vertex = InstanceState | ServiceState | StepVertex | Detected;
+type Leads = readonly Lead<Vertex>[];
+
+type Context = {
+  readonly cluster: ClusterHealth;
+  readonly causes: readonly Detected[];
+  /** The causes by the instances that they `cover`, and by those in their `coversUnexplained`. */
+  readonly covering: ReadonlyMap<InstanceState, readonly Detected[]>;
+  readonly observed: ReadonlyMap<InstanceState, readonly Detected[]>;
+  /** The causes by the names of the steps and services among their subjects. */
+  readonly bySubject: ReadonlyMap<string, readonly Detected[]>;
+  /** The instances that fail, wait or have a detection, by service. No other instance can explain anything. */
+  readonly notable: ReadonlyMap<ServiceName, readonly InstanceState[]>;
+  readonly steps: readonly StepVertex[];
+  readonly culpritsIn: (service: ServiceName) => readonly InstanceState[];
+  readonly rootsOf: (vertex: Vertex) => readonly Detected[];
+};
+
+/** This many errors are compared with as many failing members of each service, which bounds the cost. */
+const MAX_COMPARED = 3;
+
+type Finder<Effect> = (effect: Effect, context: Context) => Leads;
+
+const leadsTo = (...vertices: readonly (Vertex | undefined)[]): Leads =>
+  vertices.flatMap((to) => (to ? { to } : []));
+
+const isLost = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  isUnhealthy(instance) || isOutOfReach(cluster, instance.node);
+
+/** The instance is seen to be slow, as opposed to failing at once. */
+const isDelayed = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  (waitStates(cluster).get(instance)?.delay.source ?? 'errors') !== 'errors' ||
+  waitsFor(cluster).has(instance);
+
+/** The first detection about the instance itself. Throttling does not explain requests that fail at once. */
+const detectionAt = (instance: InstanceState, { observed, cluster }: Context): Detected | undefined =>
+  observed
+    .get(instance)
+    ?.find(
+      ({ detector }) =>
+        !detector.onlyDelays || !waitStates(cluster).has(instance) || isDelayed(instance, cluster),
+    );
+
+const isDefinite = (detection: Detected | undefined): boolean =>
+  detection !== undefined && !detection.isUnexplained && !detection.mayBeEffect;
+
+const effectMsOf = (instance: InstanceState, cluster: ClusterHealth): number =>
+  waitStates(cluster).get(instance)?.delay.sinceMs ?? instance.sinceMs;
+
+/** Whether a cause of the vertex began at a fitting time. A limit is measured now, so it is never too old. */
+const isInTime = (vertex: Vertex, effectMs: number, { cluster, rootsOf }: Context): boolean =>
+  rootsOf(vertex).some((root) => {
+    const { delaysCallers, isTransient } = root.detector;
+    const onset = onsetOf(root.subjects[0], root, cluster);
+    // A wait is the slowness itself, seen further along the way of the requests.
+    if (delaysCallers && isTransient) return true;
+    return !isTooLate(onset, effectMs, cluster) && (delaysCallers || !isTooEarly(onset, effectMs, cluster));
+  });
+
+/** The member whose cause is the most common among these members of a service. */
+const typicalMember = (
+  members: readonly InstanceState[],
+  { rootsOf }: Context,
+): InstanceState | undefined => {
+  const cause = mostCommon(
+    members.map((member) => rootsOf(member)[0]),
+    members[0]?.service ?? '',
+  );
+  return members.find((member) => rootsOf(member)[0] === cause);
+};
+
+const ownerOf = (unit: UnitName, node: NodeName, { cluster, steps }: Context): Vertex | undefined =>
+  steps.find((one) => one.node === node && one.step.unit === unit) ?? instanceOfUnit(cluster, node, unit);
+
+/** `blockedBy` and `unmet` are part of an instance's health, because they decide its verdict. */
+const unavailableDependency: Finder<InstanceState> = ({ blockedBy, unmet, node }, context) => {
+  const { cluster } = context;
+  if (blockedBy?.node)
+    return leadsTo(instanceAt(cluster, { service: blockedBy.service, node: blockedBy.node }));
+  if (blockedBy) return leadsTo(cluster.services.get(blockedBy.service));
+  return unmet === undefined ? [] : leadsTo(ownerOf(unmet, node, context));
+};
+
+const failingPeer: Finder<InstanceState> = (instance, context) => {
+  const peers = suffersForPeer(instance) ? membersOf(context.cluster, instance.service) : [];
+  return leadsTo(
+    typicalMember(
+      peers.filter((one) => !suffersForPeer(one) && isLost(one, context.cluster)),
+      context,
+    ),
+  );
+};
+
+const missingQuorum: Finder<InstanceState> = (instance, { cluster, culpritsIn, bySubject }) => {
+  const service = cluster.services.get(instance.service);
+  if (service?.quorum === undefined || !lacksPartners(instance, service.quorum, cluster)) return [];
+  const culprits = culpritsIn(service.name);
+  if (culprits.length > 0 && !culprits.includes(instance)) return leadsTo(service);
+  return service.quorum.standing === 'forming' ? leadsTo(bySubject.get(service.name)?.[0]) : [];
+};
+
+const networkOfNode: Finder<InstanceState> = (instance, { causes }) =>
+  mayLackPartner(instance)
+    ? leadsTo(causes.find(({ disconnects }) => disconnects?.includes(instance.node)))
+    : [];
+
+/** A dependency on a faulty disk: the member on the same node, the leader, or any if all are affected. */
+const diskOfDependency: Finder<InstanceState> = ({ service, node, verdict, unit }, { cluster, notable }) => {
+  // The disk of another service neither kills nor stops a unit.
+  if (verdict !== 'degraded' && !(unit && exitedWithError(unit))) return [];
+  const [dependency] = hardClosure(cluster.topology, service).flatMap((name) => {
+    const affected = (notable.get(name) ?? []).filter(runsOnFaultyDisk);
+    const isEverywhere = affected.length === membersOf(cluster, name).length;
+    return affected.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
+  });
+  return leadsTo(dependency);
+};
+
+const definiteFault: Finder<InstanceState> = (instance, context) =>
+  leadsTo(...[detectionAt(instance, context)].filter(isDefinite));
+
+/** A slow path on which the instance waits. Lost packets show only at their sender, so the peer may not report it. */
+const pathToAwaited: Finder<InstanceState> = (instance, context) => {
+  const { cluster } = context;
+  const paths = cluster.facts.waits.get(instance.node)?.slowPaths ?? [];
+  const hop = waitStates(cluster)
+    .get(instance)
+    ?.hops.find(({ wait }) => paths.some(({ host, port }) => host === wait.host && port === wait.port));
+  const to = detectionAt(instance, context);
+  return hop && to?.detector.isNetworkFault ? [{ to, evidence: hopsText([hop], cluster) }] : [];
+};
+
+const observedWaits: Finder<InstanceState> = (instance, { cluster }) =>
+  (waitStates(cluster).get(instance)?.hops ?? []).flatMap((hop) =>
+    hop.to ? { to: hop.to, evidence: hopsText([hop], cluster) } : [],
+  );
+
+/** The notable instances that an instance may call, the nearest first. */
+const dependenciesAt = ({ service, node }: InstanceState, { cluster, notable }: Context) =>
+  [...dependencyPaths(cluster, service)].flatMap(([name, path]) =>
+    (notable.get(name) ?? []).filter((one) => !path.isLocal || one.node === node).map((to) => ({ to, path })),
+  );
+
+/** Keeps the leads to the first service, and names the services between the effect and that one. */
+const nearest = (found: ReturnType<typeof dependenciesAt>): Leads =>
+  found
+    .filter(({ to }) => to.service === found[0]?.to.service)
+    .map(({ to, path: { through } }) => ({
+      to,
+      evidence: `it needs ${to.service}${through.length > 0 ? `, through ${sentenceList(through)}` : ''}`,
+    }));
+
+/** The instance runs, and the way in which it fails may come from a service that it calls. */
+const maySuffer = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+  instance.verdict === 'ok'
+    ? waitStates(cluster).has(instance)
+    : mayLackPartner(instance) || failingFronts(instance).length > 0;
+
+/** The errors that explain a failure of the instance, from its own log, its peers' and then its dependencies'. */
+const errorsNear = (instance: InstanceState, { cluster }: Context): readonly NodeError[] => {
+  const paths = dependencyPaths(cluster, instance.service);
+  const all = explainingErrors(cluster, effectMsOf(instance, cluster));
+  return [
+    ...all.filter((error) => error.instance === instance),
+    ...all.filter((error) => error.name === instance.service && instance.verdict === 'ok'),
+    ...[...paths].flatMap(([service, { isLocal }]) =>
+      all.filter(({ name, node }) => name === service && (!isLocal || node === instance.node)),
+    ),
+  ];
+};
+
+/** A dependency that runs, but holds up its callers: it waits, has reached a limit, or has a fault inside. */
+const slowDependency: Finder<InstanceState> = (instance, context) => {
+  const { cluster } = context;
+  if (!maySuffer(instance, cluster)) return [];
+  const holdsUp = (other: InstanceState): boolean => {
+    const { delaysCallers, onlyDelays } = detectionAt(other, context)?.detector ?? {};
+    if (other.reason?.kind === 'inside' || waitStates(cluster).get(other)?.hops.length) return true;
+    return (
+      delaysCallers === true && (!onlyDelays || isDelayed(instance, cluster) || isDelayed(other, cluster))
+    );
+  };
+  const effectMs = effectMsOf(instance, cluster);
+  return nearest(
+    dependenciesAt(instance, context).filter(({ to }) => holdsUp(to) && isInTime(to, effectMs, context)),
+  );
+};
+
+/** A failing member of a dependency, for an instance that passes its checks while its requests fail. */
+const failingDependency: Finder<InstanceState> = (instance, context) => {
+  const { cluster } = context;
+  if (instance.verdict !== 'ok' || !waitStates(cluster).get(instance)?.delay.isHarmful) return [];
+  const errors = errorsNear(instance, context);
+  // The application's own reason counts for more than a fault that it may not even notice.
+  const hasOtherReason = errors.length > 0 && !errors.some(isAboutConnection);
+  const isNoticed = (other: InstanceState, { isGuess }: DependencyPath): boolean => {
+    const service = cluster.services.get(other.service);
+    if (!isServing(service)) return !isGuess || !hasOtherReason;
+    return (
+      !hasOtherReason &&
+      service?.quorum?.standing !== 'held' &&
+      !maintenanceFor(cluster, instanceSubject(other))
+    );
+  };
+  const effectMs = effectMsOf(instance, cluster);
+  return nearest(
+    dependenciesAt(instance, context).filter(
+      ({ to, path }) => isLost(to, cluster) && isNoticed(to, path) && isInTime(to, effectMs, context),
+    ),
+  );
+};
+
+/** A failing service that an error about a connection names. This finds dependencies that the topology lacks. */
+const serviceInLog: Finder<InstanceState> = (instance, context) => {
+  const { cluster, notable } = context;
+  const errors = maySuffer(instance, cluster) ? errorsNear(instance, context).filter(isAboutConnection) : [];
+  for (const error of errors.slice(0, MAX_COMPARED)) {
+    const to = [...notable.values()]
+      .flatMap((members) => members.filter((one) => isLost(one, cluster)).slice(0, MAX_COMPARED))
+      .filter((one) => ![error.name, instance.service].includes(one.service))
+      .filter(({ unit }) => !(unit && isRecurring(unit)))
+      .find(
+        (one) => namesInstance(error, one, cluster) && isInTime(one, effectMsOf(instance, cluster), context),
+      );
+    if (to) return [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }];
+  }
+  return [];
+};
+
+/** An error in the log. An instance that has a detection of its own quotes its errors there. */
+const errorInLog: Finder<InstanceState> = (instance, context) => {
+  const { cluster, causes } = context;
+  const [error] = maySuffer(instance, cluster) ? errorsNear(instance, context) : [];
+  // A dependency that rejects a request does not make it slow.
+  if (error?.instance === undefined || (error.instance !== instance && isDelayed(instance, cluster)))
+    return [];
+  if (detectionAt(error.instance, context)) return error.instance === instance ? [] : leadsTo(error.instance);
+  return leadsTo(
+    causes.find(({ detector, services }) => detector.isQuotation && services?.includes(error.name)),
+  );
+};
+
+const failingMembers: Finder<Detected> = ({ subjects: [subject] }, { cluster, culpritsIn }) => {
+  const service = subject?.kind === 'service' ? cluster.services.get(subject.service) : undefined;
+  if (service === undefined) return [];
+  const { name, verdict, quorum, lacks } = service;
+  const isGroupLost = quorum !== undefined && (verdict === 'down' || quorum.standing === 'lost');
+  if (isGroupLost && culpritsIn(name).length > 0) return leadsTo(...culpritsIn(name));
+  const members = membersOf(cluster, name);
+  // A group can fail although each of its members is healthy and it lacks nothing that it needs.
+  if (lacks === undefined && !members.some((one) => isLost(one, cluster))) return leadsTo(service);
+  return leadsTo(...members.filter((one) => needsCause(one, cluster)));
+};
+
+const servingInstances: Finder<Detected> = ({ servedBy = [], sinceMs = 0 }, context) =>
+  leadsTo(...servedBy.filter((one) => isInTime(one, sinceMs, context)));
+
+type Table<Effect> = readonly (readonly [Basis, Finder<Effect>])[];
+
+/** In each table, the first rule that leads to a cause decides. */
+const INSTANCE_RULES: Table<InstanceState> = [
+  ['same-node', (instance, { covering }) => leadsTo(covering.get(instance)?.[0])],
+  ['dependency', unavailableDependency],
+  ['same-group', failingPeer],
+  ['same-group', missingQuorum],
+  ['same-node', networkOfNode],
+  ['dependency', diskOfDependency],
+  ['direct', definiteFault],
+  ['observed-wait', pathToAwaited],
+  ['observed-wait', observedWaits],
+  ['log-record', serviceInLog],
+  ['dependency', slowDependency],
+  ['dependency', failingDependency],
+  ['log-record', errorInLog],
+  ['direct', (instance, context) => leadsTo(detectionAt(instance, context))],
+];
+
+const SERVICE_RULES: Table<ServiceState> = [
+  ['same-group', ({ name }, context) => leadsTo(typicalMember(context.culpritsIn(name), context))],
+  ['dependency', ({ lacks = '' }, { cluster }) => leadsTo(cluster.services.get(lacks))],
+  ['direct', ({ name }, { bySubject }) => leadsTo(bySubject.get(name)?.[0])],
+];
+
+const STEP_RULES: Table<StepVertex> = [
+  [
+    'dependency',
+    ({ step, node }, context) =>
+      step.state === 'held' ? leadsTo(ownerOf(step.by ?? '', node, context)) : [],
+  ],
+  [
+    'direct',
+    ({ step, node }, { bySubject }) => leadsTo(bySubject.get(subjectName(stepSubject(step, node)))?.[0]),
+  ],
+  [
+    'dependency',
+    ({ step: { service = '' }, node }, { cluster }) => leadsTo(instanceAt(cluster, { service, node })),
+  ],
+];
+
+const SYMPTOM_RULES: Table<Detected> = [
+  ['same-group', failingMembers],
+  ['dependency', servingInstances],
+  [
+    'direct',
+    ({ entryPoint }, { causes }) =>
+      leadsTo(causes.find((one) => entryPoint && one.entryPoint === entryPoint)),
+  ],
+];
+
+const isInstance = (vertex: Vertex): vertex is InstanceState => 'checks' in vertex;
+const isService = (vertex: Vertex): vertex is ServiceState => 'instances' in vertex;
+const isStepVertex = (vertex: Vertex): vertex is StepVertex => 'step' in vertex;
+const isDetection = (vertex: Vertex): vertex is Detected => 'detector' in vertex;
+
+/** The subject that a vertex stands for; undefined for a detection. */
+export const subjectOfVertex = (vertex: Vertex): Subject | undefined => {
+  if (isInstance(vertex)) return instanceSubject(vertex);
+  if (isService(vertex)) return serviceSubject(vertex.name);
+  return isStepVertex(vertex) ? stepSubject(vertex.step, vertex.node) : undefined;
+};
+
+const indexBy = <Key>(causes: readonly Detected[], keysOf: (one: Detected) => readonly Key[] | undefined) => {
+  const index = new Map<Key, readonly Detected[]>();
+  for (const cause of causes)
+    for (const key of keysOf(cause) ?? []) index.set(key, [...(index.get(key) ?? []), cause]);
+  return index;
+};
+
+const contextOf = (
+  causes: readonly Detected[],
+  cluster: ClusterHealth,
+  rootsOf: Context['rootsOf'],
+): Context => {
+  const observed = indexBy(causes, ({ coversUnexplained }) => coversUnexplained);
+  const isNotable = (one: InstanceState): boolean =>
+    isLost(one, cluster) || observed.has(one) || waitStates(cluster).has(one);
+  const culprits = new Map<ServiceName, readonly InstanceState[]>();
+  return {
+    cluster,
+    causes,
+    observed,
+    rootsOf,
+    covering: indexBy(causes, ({ covers }) => covers),
+    bySubject: indexBy(causes, ({ subjects }) =>
+      subjects.filter(({ kind }) => kind === 'step' || kind === 'service').map(subjectName),
+    ),
+    notable: Map.groupBy(
+      causes.length > 0 ? [...cluster.instances.values()].filter(isNotable) : [],
+      ({ service }) => service,
+    ),
+    steps: [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
+      steps.map((step) => ({ step, node })),
+    ),
+    culpritsIn: (service) => {
+      const members = culprits.get(service) ?? culpritsOf(cluster, service);
+      culprits.set(service, members);
+      return members;
+    },
+  };
+};
+
+/** Builds the graph of one evaluation. `causes` are the detections that may be roots, in the order of their detectors. */
+export const causalGraph = (causes: readonly Detected[], cluster: ClusterHealth) => {
+  const context: Context = contextOf(causes, cluster, (vertex) => graph.rootsOf(vertex));
+  const rulesFor = <Effect extends Vertex>(
+    applies: (vertex: Vertex) => vertex is Effect,
+    table: Table<Effect>,
+  ) =>
+    table.map(
+      ([basis, find]): Rule<Vertex> => ({
+        basis,
+        find: (effect) => (applies(effect) ? find(effect, context) : []),
+      }),
+    );
+  const roots = new Set<Vertex>(causes);
+  const graph = createGraph<Vertex, Detected>({
+    rules: [
+      ...rulesFor(isInstance, INSTANCE_RULES),
+      ...rulesFor(isService, SERVICE_RULES),
+      ...rulesFor(isStepVertex, STEP_RULES),
+      ...rulesFor(isDetection, SYMPTOM_RULES),
+    ],
+    isRoot: (vertex): vertex is Detected => roots.has(vertex),
+    rootsInCycle: (vertex) => (isInstance(vertex) ? [detectionAt(vertex, context) ?? []].flat() : []),
+  });
+  return graph;
+};
+
+export type CausalGraph = ReturnType<typeof causalGraph>;

@@ -1,0 +1,68 @@
+/**
+ * Lists the suspects of a finding that the graph could not explain: faults in its dependencies, its group or its network
+ * that are too partial or too late to count as its cause. They are shown and repaired first, but labelled as suspects.
+ */
+
+import type { ClusterHealth } from '../../model/cluster.ts';
+import type { Finding } from '../../model/finding.ts';
+import { membersOf } from '../../model/lookup.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { detectorOf } from '../detectors/list.ts';
+import { dependencyPaths } from '../signals/dependencies.ts';
+import { isTooEarly } from './relations.ts';
+
+/** The services that the finding's services call, and their own peers where the members work together. */
+const usedServices = (finding: Finding, cluster: ClusterHealth): readonly ServiceName[] =>
+  finding.services.flatMap((name) => {
+    const needsPeers =
+      finding.role !== 'cause' || detectorOf(finding).isGroupFault || cluster.services.get(name)?.quorum;
+    return [...(needsPeers ? [name] : []), ...dependencyPaths(cluster, name).keys()];
+  });
+
+/** A fault of a whole node concerns every service on that node. */
+const isRelated = (fault: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
+  const sharesNode = fault.nodes.some((node) => effect.nodes.includes(node));
+  // A disk on which no service keeps its data harms only its own node.
+  if (fault.reason?.kind === 'host' && fault.services.length === 0) return sharesNode;
+  return [...usedServices(effect, cluster), ...(sharesNode ? effect.services : [])].some((name) =>
+    fault.services.length > 0
+      ? fault.services.includes(name)
+      : membersOf(cluster, name).some(({ node }) => fault.nodes.includes(node)),
+  );
+};
+
+/** A service that lacks a dependency gives wrong or late answers, but keeps its port open. */
+const isPortClosed = (effect: Finding): boolean => {
+  const reason = effect.reason?.kind === 'checks' ? effect.reason.first?.because : effect.reason;
+  return reason?.kind === 'no-answer' && reason.failure === 'refused';
+};
+
+const maySuspect = (fault: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
+  const { isNetworkFault, isBetweenEpisodes } = detectorOf(fault);
+  if (fault === effect || fault.inMaintenance || isBetweenEpisodes || fault.isHarmlessToOthers) return false;
+  if (isNetworkFault) return isRelated(fault, effect, cluster);
+  const isFailure = fault.verdict === 'down' || fault.verdict === 'degraded';
+  const isMutual =
+    effect.role === 'cause' && fault.isUnexplained === true && isRelated(effect, fault, cluster);
+  const isOpen =
+    effect.isUnexplained === true && !isPortClosed(effect) && !isTooEarly(fault, effect.sinceMs, cluster);
+  return isOpen && isFailure && !isMutual && isRelated(fault, effect, cluster);
+};
+
+/** Adds the ids of its suspects among `causes` to a finding, the definite faults first. */
+export const withSuspects = (
+  finding: Finding,
+  causes: readonly Finding[],
+  cluster: ClusterHealth,
+): Finding => {
+  const { isTransient, isGroupFault } = detectorOf(finding);
+  const mayBeEffect =
+    finding.role === 'cause'
+      ? isTransient || isGroupFault
+      : finding.isUnexplained && finding.causedBy.length === 0;
+  const suspects = (mayBeEffect ? causes : [])
+    .filter((fault) => maySuspect(fault, finding, cluster))
+    .toSorted((a, b) => Number(a.isUnexplained) - Number(b.isUnexplained))
+    .map(({ id }) => id);
+  return suspects.length === 0 ? finding : { ...finding, suspects };
+};

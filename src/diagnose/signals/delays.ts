@@ -1,0 +1,235 @@
+/** Gathers the signs that an instance is slow or hangs, from its checks, its requests and its sockets. Pure. */
+
+import { isMuchSlower } from '../../logs/request-durations.ts';
+import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, isLinkUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
+import { groupsOf } from '../../model/pick.ts';
+import type { Reason } from '../../model/reason.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
+import { showsOwnFault } from '../health/blocked.ts';
+import { DEFAULT_SLOW_MS, slowLimitMs } from '../health/check-verdict.ts';
+import { dependencyPaths } from './dependencies.ts';
+import { doorStates, instancesBehind } from './entry-points.ts';
+import { failingRequests, isTimeout, trafficByService, trafficText } from './requests.ts';
+
+/** A sign of slowness at one instance. */
+export type Delay = {
+  readonly instance: InstanceState;
+  /** `errors`: requests fail without a timeout, which may still follow a wait inside the application. */
+  readonly source: 'queue' | 'abandoned' | 'check' | 'requests' | 'errors' | 'latency' | 'calls';
+  /** Clients are seen to suffer. Without that, the sign is only unusual and raises no alarm. */
+  readonly isHarmful: boolean;
+  /** The observation, if no other finding states it: "11 requests are in its accept queue". */
+  readonly text?: string;
+  readonly sinceMs: number;
+};
+
+/** A check has slowed down if `samples` answers in a row take `factor` times as long, and at least `leastMs`. */
+export const SLOWER_CHECK = { samples: 6, factor: 8, leastMs: 250 };
+const LEAST_ABANDONED = 3;
+/** Calls are unusual if they keep waiting `eachMs` during `lastingMs`. */
+const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000 };
+const LEAST_COMPARED_REQUESTS = 20;
+
+/** The entries of a fact about units, each with its instance. Nodes that cannot be read are left out. */
+export const withInstances = <Fact, Entry extends { readonly unit: UnitName }>(
+  cluster: ClusterHealth,
+  facts: ReadonlyMap<NodeName, Fact>,
+  entriesOf: (fact: Fact) => readonly Entry[] | undefined,
+): readonly (Entry & { readonly instance: InstanceState })[] =>
+  [...cluster.nodes.keys()].flatMap((node) => {
+    const fact = isLinkUp(cluster, node) ? facts.get(node) : undefined;
+    return ((fact && entriesOf(fact)) ?? []).flatMap((entry) => {
+      const instance = instanceOfUnit(cluster, node, entry.unit);
+      return instance && isUp(instance.unit) && instance.verdict !== 'starting' ? { ...entry, instance } : [];
+    });
+  });
+
+export const instanceOfUnit = (
+  cluster: ClusterHealth,
+  node: NodeName,
+  unit: UnitName,
+): InstanceState | undefined =>
+  instanceAt(cluster, { service: serviceAt(cluster, node, unit)?.name ?? '', node });
+
+export const hasBaseline = ({ facts }: ClusterHealth, { node }: InstanceState): boolean =>
+  facts.waits.get(node)?.hasBaseline === true;
+
+const queueDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  withInstances(cluster, cluster.facts.queues, (queues) => queues).map(({ instance, length, sinceMs }) => ({
+    instance,
+    source: 'queue',
+    // A server that is only busy also has a queue, but its requests are seen to succeed.
+    isHarmful: !servesRequests(instance, cluster),
+    text: `${length} ${length === 1 ? 'request is' : 'requests are'} in its accept queue`,
+    sinceMs,
+  }));
+
+/** Whether requests are seen to succeed at this service, or at one that needs it. A backend without a port is needed. */
+const servesRequests = ({ service, checks }: InstanceState, cluster: ClusterHealth): boolean =>
+  trafficText(cluster) !== undefined &&
+  [...trafficByService(cluster).keys()].some((front) => {
+    const path = dependencyPaths(cluster, front).get(service);
+    return front === service || (path !== undefined && (!path.isGuess || checks.length === 0));
+  });
+
+const abandonedDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  withInstances(cluster, cluster.facts.waits, ({ abandoned }) => abandoned)
+    .filter(({ count }) => count >= LEAST_ABANDONED)
+    .map(({ instance, count, port, sinceMs }) => ({
+      instance,
+      source: 'abandoned',
+      // The clients of a long poll leave without an answer, too.
+      isHarmful: hasBaseline(cluster, instance) && !servesRequests(instance, cluster),
+      text: `${count} clients of port ${port} have given up without an answer`,
+      sinceMs,
+    }));
+
+const isLate = (reason: Reason | undefined): boolean =>
+  reason?.kind === 'slow' ||
+  reason?.kind === 'shut-out' ||
+  (reason?.kind === 'no-answer' && reason.failure === 'timeout');
+
+/** A server without a free task or connection fails its checks at once, so every failing check is a sign. */
+const checkDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  suspectInstances(cluster)
+    .filter(({ verdict, unit }) => (verdict === 'down' || verdict === 'degraded') && isUp(unit))
+    .map((instance) => ({
+      instance,
+      source: instance.checks.some(({ reason }) => isLate(reason)) ? 'check' : 'errors',
+      isHarmful: true,
+      sinceMs: instance.sinceMs,
+    }));
+
+const requestDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  failingRequests(cluster).flatMap(({ failures, sinceMs }) =>
+    groupsOf(failures, ({ instance }) => instance).map((same) => ({
+      instance: same[0].instance,
+      source: same.some(isTimeout) ? 'requests' : 'errors',
+      isHarmful: true,
+      sinceMs,
+    })),
+  );
+
+const entryPointDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  doorStates(cluster)
+    .filter(({ state, reason }) => state === 'fails' || isLate(reason))
+    .flatMap((door) =>
+      instancesBehind(door, cluster).map((instance) => ({
+        instance,
+        source: isLate(door.reason) ? 'requests' : 'errors',
+        isHarmful: door.state === 'fails',
+        sinceMs: door.changed.toMs,
+      })),
+    );
+
+const median = (values: readonly number[]): number | undefined =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
+
+/** The server's part of a check's duration. A distant node is always slower by the time of its handshakes. */
+const serverMs = ({ last }: CheckFacts): number =>
+  (last?.phases.totalMs ?? 0) - 4 * (last?.phases.connectMs ?? 0);
+
+/** What a slow check is compared with: its own past or else, after a fresh connection, the other nodes. */
+const usualLatency = (check: CheckFacts, past: CheckFacts['history'], { facts }: ClusterHealth) => {
+  const { service, spec } = check.target;
+  if (past.length >= SLOWER_CHECK.samples)
+    return { ms: median(past.map(({ totalMs }) => totalMs)), where: 'before' };
+  const peers = [...facts.checks.values()].filter(
+    (other) =>
+      other !== check &&
+      other.last?.ok &&
+      other.target.service === service &&
+      other.target.spec.id === spec.id,
+  );
+  const isComparable = serverMs(check) >= SLOWER_CHECK.leastMs;
+  return { ms: isComparable ? median(peers.map(serverMs)) : undefined, where: 'on other nodes' };
+};
+
+const isNoticeable = ({ ok, totalMs, lateMs = 0 }: CheckFacts['history'][number]): boolean =>
+  ok && totalMs - lateMs >= SLOWER_CHECK.leastMs;
+
+/** A check that passes within its limit, but takes much longer than before or than on the other nodes. */
+const slowerCheck = (check: CheckFacts, cluster: ClusterHealth): Delay | [] => {
+  const { history, target } = check;
+  const from = history.findLastIndex((sample) => !isNoticeable(sample)) + 1;
+  if (history.length - from < SLOWER_CHECK.samples) return [];
+  const instance = cluster.instances.get(target.instance);
+  // An operator who has set a limit knows how long the check may take.
+  if (instance?.verdict !== 'ok' || slowLimitMs(check) > DEFAULT_SLOW_MS) return [];
+  const ms = median(history.slice(from).map(({ totalMs }) => totalMs)) ?? 0;
+  const usual = usualLatency(
+    check,
+    history.slice(0, from).filter(({ ok }) => ok),
+    cluster,
+  );
+  if (usual.ms === undefined || ms < SLOWER_CHECK.factor * usual.ms) return [];
+  const text = `its check takes ${formatLatency(ms)}, compared with ${formatLatency(usual.ms)} ${usual.where}`;
+  return {
+    instance,
+    source: 'latency',
+    isHarmful: false,
+    text,
+    sinceMs: history[from]?.atMs ?? cluster.atMs,
+  };
+};
+
+/** If most services slow down together, the delay is on this host or on its link. */
+const slowerChecks = (cluster: ClusterHealth): readonly Delay[] => {
+  const all = [...cluster.facts.checks.values()].flatMap((check) => slowerCheck(check, cluster));
+  const services = new Set(all.map(({ instance }) => instance.service));
+  return services.size > 1 && all.length > cluster.facts.checks.size / 2 ? [] : all;
+};
+
+/** The instances on which a path takes much longer than on the other nodes. This needs no past. */
+const slowerThanPeers = (cluster: ClusterHealth): readonly Delay[] =>
+  [...trafficByService(cluster).values()].flatMap((members) => {
+    const timed = members
+      .flatMap(({ instance, durations = [] }) => durations.map((one) => ({ ...one, instance })))
+      .filter(({ count }) => count >= LEAST_COMPARED_REQUESTS);
+    return timed
+      .filter(({ ms }) => isMuchSlower(ms, 0))
+      .flatMap(({ instance, path, ms }): Delay | [] => {
+        const peerMs = median(
+          timed.flatMap((one) => (one.path === path && one.instance !== instance ? one.ms : [])),
+        );
+        if (peerMs === undefined || !isMuchSlower(ms, peerMs)) return [];
+        const text = `${path} takes ${formatLatency(ms)}, compared with ${formatLatency(peerMs)} on other nodes`;
+        return { instance, source: 'latency', isHarmful: false, text, sinceMs: cluster.facts.startedAtMs };
+      });
+  });
+
+/**
+ * Several connections of a service keep waiting for a peer, and none gets a prompt answer. A single connection may be
+ * that of a worker whose queue has run empty.
+ */
+const callDelays = (cluster: ClusterHealth): readonly Delay[] =>
+  withInstances(cluster, cluster.facts.waits, ({ waits, hasBaseline }) => (hasBaseline ? waits : []))
+    .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
+    .filter(
+      ({ connections = 0, waitMs = 0, hasProgress }) =>
+        connections > 1 && waitMs >= UNUSUAL_CALLS.eachMs && !hasProgress,
+    )
+    .filter(({ sinceMs = 0, lastMs = 0 }) => lastMs - sinceMs >= UNUSUAL_CALLS.lastingMs)
+    .map(({ instance, sinceMs = 0 }) => ({ instance, source: 'calls', isHarmful: false, sinceMs }));
+
+const SOURCES = [
+  queueDelays,
+  abandonedDelays,
+  requestDelays,
+  entryPointDelays,
+  checkDelays,
+  slowerChecks,
+  slowerThanPeers,
+  callDelays,
+];
+
+/** All signs of slowness, except at instances whose unit, process or disk shows a fault. Usually empty. */
+export const delaysOf = oncePerCluster((cluster): readonly Delay[] =>
+  SOURCES.flatMap((source) => source(cluster)).filter(({ instance }) => !showsOwnFault(instance)),
+);

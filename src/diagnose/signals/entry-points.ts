@@ -1,0 +1,96 @@
+/** Evaluates the checks of a cluster's entry points, which the topology calls doors. Pure. */
+
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Verdict } from '../../model/cluster-schema.ts';
+import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import { doorTarget } from '../../model/inventory.ts';
+import { instanceAt, isStandby, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import { allDependencies, mainServices, portsOf } from '../../model/topology/graph.ts';
+import type { Door } from '../../model/topology-schema.ts';
+import { judgeCheck } from '../health/check-verdict.ts';
+import { reasonText } from '../reasons/text.ts';
+
+const judgeDoor = (door: Door, { facts, options, atMs }: ClusterHealth) => {
+  const { id } = doorTarget(door);
+  const check = facts.checks.get(id);
+  const { verdict, reason } = judgeCheck(id, door.title, check, options, atMs).state;
+  const isUnchecked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
+  const state = isUnchecked ? 'unknown' : verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
+  const { lastOk, firstFailure } = check ?? {};
+  const changed = { fromMs: lastOk?.atMs ?? facts.startedAtMs, toMs: firstFailure?.atMs ?? atMs };
+  return { ...door, state, reason, changed, hasWorked: lastOk !== undefined } as const;
+};
+
+export type DoorState = ReturnType<typeof judgeDoor>;
+
+/** The port of an instance that is stopped, starting or in maintenance is expected to be closed. */
+const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
+  if (holder === undefined || holder.moves) return true;
+  const instance = instanceAt(cluster, { service: '', ...holder });
+  const subject = instance ? instanceSubject(instance) : nodeSubject(holder.node);
+  if (maintenanceFor(cluster, subject, 'dead-port')) return false;
+  return !holder.service || (['ok', 'degraded'].includes(instance?.verdict ?? '') && !isStandby(instance));
+};
+
+/** The best state among the doors of each title. Empty if no node answers, because this host may then be at fault. */
+export const doorStates = oncePerCluster((cluster): readonly DoorState[] => {
+  const { topology, nodes } = cluster;
+  if ([...nodes.values()].every(({ reachable }) => !reachable)) return [];
+  const expected = topology.doors?.filter((door) => shouldBeOpen(door, cluster)) ?? [];
+  return [...Map.groupBy(expected, ({ title }) => title).values()].flatMap((doors) => {
+    const states = doors.map((door) => judgeDoor(door, cluster));
+    const first = (wanted: DoorState['state']) => states.find(({ state }) => state === wanted);
+    return first('works') ?? first('unknown') ?? first('fails') ?? [];
+  });
+});
+
+/** The operator has configured users' requests, and all of them succeed. */
+export const doRequestsWork = (cluster: ClusterHealth): boolean => {
+  const requests = doorStates(cluster).filter(({ holder }) => holder === undefined);
+  return requests.length > 0 && requests.every(({ state }) => state === 'works');
+};
+
+export const hasVerdict = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
+  [...services.values()].some(({ verdict }) => verdict === wanted);
+
+/** A discovered door is reported only while it fails and no service behind it is down, which would describe the fault better. */
+export const reportedDoors = (cluster: ClusterHealth): readonly DoorState[] =>
+  doorStates(cluster)
+    .filter(
+      ({ holder, state, isMinor }) =>
+        !holder || (state === 'fails' && !isMinor && !hasOutageBehind({ holder }, cluster)),
+    )
+    .toSorted((a, b) => a.state.localeCompare(b.state));
+
+export const doorText = ({ title, state, reason, holder }: DoorState): string => {
+  const what = holder === undefined ? title : `Calls to ${title}`;
+  if (state === 'works') return `${what} ${reason?.kind === 'slow' ? 'are slow' : 'work'}.`;
+  return `${what} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
+};
+
+/** Describes the doors: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
+export const requestsText = (cluster: ClusterHealth): string =>
+  reportedDoors(cluster).map(doorText).join(' ');
+
+/** Whether the service of a discovered door, or one that it needs, is down. A shared address may lead to any service. */
+export const hasOutageBehind = ({ holder }: Pick<Door, 'holder'>, cluster: ClusterHealth): boolean =>
+  holder?.service === undefined || holder.moves
+    ? hasVerdict(cluster, 'down')
+    : [holder.service, ...allDependencies(cluster.topology, holder.service)].some(
+        (name) => cluster.services.get(name)?.verdict === 'down',
+      );
+
+/**
+ * The instances that serve a door: those of its holder, or of the services with its port. If neither is known, these are
+ * the instances of all services for which the topology states an impact on users.
+ */
+export const instancesBehind = (
+  { holder, check }: Door,
+  cluster: ClusterHealth,
+): readonly InstanceState[] => {
+  const services = mainServices(cluster.topology);
+  const known = services.filter((one) => one.name === holder?.service || portsOf(one).includes(check.port));
+  const serving = known.length > 0 ? known : services.filter(({ impact }) => impact.length > 0);
+  return serving.flatMap(({ name }) => membersOf(cluster, name));
+};

@@ -1,0 +1,202 @@
+/** Reads the errors that services and failed units have logged. Pure. */
+
+import { isAboutBackend } from '../../logs/backend-events.ts';
+import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
+import { SILENCE } from '../../logs/episodes.ts';
+import {
+  ACCESS_STATUS,
+  blamesPeer,
+  isAboutRequest,
+  severityOf,
+  statesReason,
+} from '../../logs/error-line.ts';
+import { messageOf } from '../../logs/message.ts';
+import { ERROR, INFO } from '../../logs/model.ts';
+import { newLinesOn, newRecordsAt } from '../../logs/new-lines.ts';
+import { gaveUp } from '../../logs/runs.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Finding, Subject } from '../../model/finding.ts';
+import { instanceSubject, nodeSubject } from '../../model/finding.ts';
+import type { RepeatingError } from '../../model/log.ts';
+import {
+  instanceAt,
+  instancesAmong,
+  isLinkUp,
+  oncePerCluster,
+  subjectUnit,
+  unhealthySince,
+} from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance.ts';
+import { foreignUnits, serviceByName } from '../../model/topology/graph.ts';
+import { serviceAt } from '../../model/topology/same-unit.ts';
+import { systemdName } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology-schema.ts';
+import { elapsedOnNode, isUp, unitIn } from '../../model/unit.ts';
+import { backendsOf } from '../health/backends.ts';
+import { knownFailure } from '../steps/obstacles.ts';
+import { failingRequests, instanceTraffic } from './requests.ts';
+
+export const LOG_ERRORS = 'log-errors';
+
+/** A repeating error on a node. `name` is the service's name. `instance` is undefined for another account's unit. */
+export type NodeError = RepeatingError & {
+  readonly name: string;
+  readonly node: string;
+  readonly instance: InstanceState | undefined;
+};
+
+export const errorSubject = ({ instance, node }: NodeError) =>
+  instance ? instanceSubject(instance) : nodeSubject(node);
+
+/** Errors that begin within this many ms count as simultaneous, because each is logged only when a request fails. */
+const TOGETHER_MS = 10_000;
+
+/** A TCP check connects every few seconds and sends nothing. Many programs log that as an error. */
+const EMPTY_CONNECTION = {
+  perMinute: 20,
+  text: /handshake|\bssl|\btls|\beof\b|disconnect|connection (?:lost|closed)|lost connection|zero bytes/iu,
+};
+
+const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: Service): boolean =>
+  perMinute <= EMPTY_CONNECTION.perMinute &&
+  EMPTY_CONNECTION.text.test(text) &&
+  checks.some(({ kind }) => kind === 'tcp');
+
+/** Ranks a line: 0 the service's own error, 1 an error about a peer or client, 2 an access log line, 3 no error. */
+const vaguenessOf = ({ text, isOrdinary }: RepeatingError): number =>
+  isOrdinary ? 3 : ACCESS_STATUS.test(text) ? 2 : Number(blamesPeer({ text }) || isAboutRequest(text));
+
+/**
+ * Returns the repeating errors that no maintenance covers, the most likely cause first. They are sorted by
+ * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
+ */
+export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
+  const all = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
+    (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
+      const service = serviceAt(cluster, node, error.unit);
+      const name = service?.name ?? unitLabel(systemdName(error.unit));
+      const instance = service && instanceAt(cluster, { service: name, node });
+      const found = { ...error, name, node, instance };
+      const isRelevant = service
+        ? !mayBeCausedByOurCheck(error, service)
+        : foreignUnits(cluster.topology, node).includes(error.unit);
+      // The state of the backends has findings of its own, and says whether such a line still holds.
+      if (instance && isAboutBackend(error.text) && loggedBackends(cluster, instance)) return [];
+      // Where requests are counted, traffic.ts judges their failure rate, so single access log lines are ignored.
+      const hasTraffic = instanceTraffic(cluster).some((one) => one.instance === instance);
+      if (ACCESS_STATUS.test(error.text) && (hasTraffic || failingRequests(cluster).length > 0)) return [];
+      return isRelevant && !maintenanceFor(cluster, errorSubject(found), LOG_ERRORS) ? found : [];
+    }),
+  );
+  const firstMs = Math.min(...all.flatMap(({ isNew, sinceMs }) => (isNew ? sinceMs : [])), cluster.atMs);
+  const waveOf = ({ sinceMs }: NodeError): number => Math.floor((sinceMs - firstMs) / TOGETHER_MS);
+  const levelOf = ({ name }: NodeError): number => serviceByName(cluster.topology, name)?.level ?? 0;
+  return all.toSorted(
+    (one, other) =>
+      vaguenessOf(one) - vaguenessOf(other) ||
+      waveOf(one) - waveOf(other) ||
+      levelOf(one) - levelOf(other) ||
+      severityOf(one) - severityOf(other) ||
+      one.sinceMs - other.sinceMs ||
+      one.node.localeCompare(other.node),
+  );
+});
+
+/** The unit has just restarted and has not logged the error since, so the restart may have fixed it. */
+export const isFromEarlierRun = (
+  { facts, atMs }: ClusterHealth,
+  { node, unit: name, invocation }: NodeError,
+): boolean => {
+  const snapshot = facts.units.get(node);
+  const unit = unitIn(snapshot, name);
+  if (!snapshot || !unit?.invocation || !invocation || !isUp(unit)) return false;
+  const upMs = elapsedOnNode(snapshot, unit.activeEnterMs, atMs) ?? Infinity;
+  return invocation !== unit.invocation && upMs <= SILENCE.maxMs;
+};
+
+/** The backends of an instance that have an unusable server; undefined unless it is a balancer whose log is read. */
+export const loggedBackends = (cluster: ClusterHealth, { node, unit }: InstanceState) =>
+  isLinkUp(cluster, node) ? backendsOf(cluster.facts.backends.get(node), unit) : undefined;
+
+export type LogReader = (
+  subject: Subject,
+  cluster: ClusterHealth,
+) => Pick<Finding, 'log' | 'obstacle' | 'guess'>;
+
+/** The most relevant new error that the instance has logged since it became unhealthy. */
+export const readRunningLog: LogReader = (subject, cluster) => {
+  const [instance] = instancesAmong(cluster, [subject]);
+  if (instance === undefined) return {};
+  const records = newRecordsAt(
+    cluster.facts,
+    instance.node,
+    instance.unit?.unit ?? '',
+    unhealthySince(instance),
+  );
+  return { log: bestErrorMessage(records) };
+};
+
+/** Reads the error with which the subject's unit exited or hangs, and its meaning if the error is a known one. */
+export const readFailureLog: LogReader = (subject, cluster) => {
+  const unit = subjectUnit(cluster, subject);
+  if (unit === undefined || subject.kind === 'service') return {};
+  const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
+  const log = errorLine(unit, lines, isCompared);
+  if (!gaveUp(unit, lines)) return { log };
+  // The state of a full disk is more precise than "no space left on device".
+  if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
+  const { hosts } = cluster.facts;
+  const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
+  return known && 'maybe' in known ? { log, guess: { maybe: known.maybe } } : { log, obstacle: known?.why };
+};
+
+/** An error explains a failure only if the two began within this time of each other, ms. */
+const SAME_ONSET_MS = 60_000;
+
+/** A program goes on after these, although a web server passes them on as errors. */
+const HARMLESS_LEVEL = /\b(?:deprecated|notice|warn(?:ing)?)\b/iu;
+/** These only repeat that something did not answer. */
+const NO_REASON =
+  /upstream timed out|i\/o timeout|deadline exceeded|temporarily unavailable|no live upstreams|prematurely closed/iu;
+
+/** Whether a record says why a request has failed, and not only that it has. */
+const explainsFailure = (record: Pick<RepeatingError, 'text' | 'priority'>): boolean => {
+  const { text } = record;
+  if (ACCESS_STATUS.test(text) || isAboutBackend(text) || NO_REASON.test(text)) return false;
+  if (HARMLESS_LEVEL.test(text) && !/fatal|failed|exception/iu.test(text)) return false;
+  return statesReason(text) || severityOf(record) <= ERROR;
+};
+
+export const isAboutConnection = ({ text }: Pick<RepeatingError, 'text'>): boolean =>
+  /connect|refused|unreachable|no route|(?:gone|went) away|reset by peer/iu.test(text);
+
+/** The new errors of watched instances that state a reason. With `effectMs`, only those that began at about that time. */
+export const explainingErrors = (cluster: ClusterHealth, effectMs?: number): readonly NodeError[] => {
+  const { startedAtMs } = cluster.facts;
+  const fits = ({ sinceMs }: NodeError): boolean => {
+    if (effectMs === undefined || Math.abs(sinceMs - effectMs) <= SAME_ONSET_MS) return true;
+    // What the first polls found may be of any age.
+    return sinceMs < effectMs && effectMs >= startedAtMs && effectMs - startedAtMs < SAME_ONSET_MS;
+  };
+  return errorsWithReason(cluster).filter(fits);
+};
+
+const errorsWithReason = oncePerCluster((cluster) =>
+  logErrorsOf(cluster).filter(
+    (error) => error.isNew && error.instance && explainsFailure(error) && !isFromEarlierRun(cluster, error),
+  ),
+);
+
+/** The message in the instances' own logs that explains their failing checks. `sampled` is their best new error. */
+export const explanationOf = (
+  instances: readonly InstanceState[],
+  sampled: string | undefined,
+  cluster: ClusterHealth,
+): string | undefined => {
+  if (sampled !== undefined && explainsFailure({ text: sampled, priority: INFO })) return sampled;
+  const [error] = instances.flatMap((one) =>
+    explainingErrors(cluster, one.sinceMs).filter(({ instance }) => instance === one),
+  );
+  return error && messageOf(error.text);
+};

@@ -1,0 +1,25 @@
+/** Reads the state of containers, and of the programs of process managers. Pure. */
+
+import type { ClusterHealth } from '../../model/cluster.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { programLabel } from '../health/inside.ts';
+
+/** A program that was stopped longer ago has probably been removed, which its manager does not log. */
+const STOPPED_MAX_AGE_MS = 3_600_000;
+
+/** The programs, such as containers, of each node whose ssh connection is up. */
+export const programsByNode = ({ facts }: ClusterHealth) =>
+  [...facts.programs].filter(([node, all]) => all.length > 0 && facts.links.get(node)?.state === 'up');
+
+/** Returns one line per recently stopped program, newest first. A stop may be intended, so it is not a fault. */
+export const stoppedProgramLines = (cluster: ClusterHealth): readonly string[] =>
+  programsByNode(cluster)
+    .flatMap(([node, all]) => all.map((one) => ({ ...one, node, ageMs: cluster.atMs - (one.sinceMs ?? 0) })))
+    .filter(({ state, ageMs }) => state === 'cycling' || (state === 'stopped' && ageMs < STOPPED_MAX_AGE_MS))
+    .toSorted((a, b) => a.ageMs - b.ageMs)
+    .map(({ node, ageMs, ...one }) => {
+      if (one.state === 'cycling')
+        return `${programLabel(one)} on ${node} ends and starts again regularly; Docker shows its exit code only to root`;
+      const end = one.end ? ` (${one.end})` : '';
+      return `${programLabel(one)} on ${node} stopped ${formatAge(ageMs)} ago${end}`;
+    });

@@ -1,0 +1,189 @@
+/** Finds where the time goes: follows the waiting connections from each slow instance to those that it calls. Pure. */
+
+import { hostPort } from '../../model/checks/kinds.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import type { Group } from '../../model/pick.ts';
+import { groupsOf } from '../../model/pick.ts';
+import { sortByScores } from '../../model/sort-by-scores.ts';
+import { formatLatency, plural } from '../../model/text/durations.ts';
+import { allDependencies, dependenciesOf, portsOf, serviceTitle } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { PeerWait } from '../../model/traffic.ts';
+import { isLoopbackAddress } from '../../model/traffic.ts';
+import { isUp } from '../../model/unit.ts';
+import { type Delay, delaysOf, hasBaseline, instanceOfUnit, withInstances } from './delays.ts';
+
+/** One instance waits for another. `to` is undefined for a peer that is not watched. */
+export type Hop = {
+  readonly from: InstanceState;
+  readonly to: InstanceState | undefined;
+  readonly wait: PeerWait;
+};
+
+/** What the diagnosis knows about the slowness of a node's services. */
+export type Suspicion = 'none' | 'unusual' | 'harmful';
+
+/** A shorter wait does not explain an error, and may be ordinary work, ms. */
+export const SEVERE_WAIT_MS = 2000;
+/** A request that was open for this long before the slowness began is a subscription, ms. */
+const SUBSCRIPTION_MS = 120_000;
+/** The costly signals are read on at most this many nodes for each service. */
+const SAMPLED_INSTANCES = 5;
+
+/** The node that has an IP address, as seen from the node `from`. */
+export const nodeAtAddress = (
+  { inventory, facts }: ClusterHealth,
+  host: string,
+  from: NodeName,
+): NodeName | undefined => {
+  const hasAddress = (node: NodeName) => facts.processStats.get(node)?.addresses.includes(host);
+  if (isLoopbackAddress(host) || hasAddress(from)) return from;
+  const { nodes } = inventory;
+  return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
+};
+
+const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
+  const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
+  const byTopology = cluster.topology.services.filter((service) => portsOf(service).includes(port));
+  const [expected] = byTopology.flatMap(({ name }) => instanceAt(cluster, { service: name, node }) ?? []);
+  return instanceOfUnit(cluster, node, unit) ?? expected;
+};
+
+export const runsContainers = ({ facts }: ClusterHealth, { node, unit }: InstanceState): boolean =>
+  facts.programs.get(node)?.some((one) => one.container && one.unit === unit?.unit) === true;
+
+/** All waits by their instance. Replication and the proxy before a container's port are no calls to another service. */
+const observedHops = oncePerCluster((cluster) => {
+  const hops = withInstances(cluster, cluster.facts.waits, ({ waits }) => waits).flatMap(
+    ({ instance: from, ...wait }): Hop | [] => {
+      const node = nodeAtAddress(cluster, wait.host, from.node);
+      const to = node === undefined ? undefined : listenerAt(cluster, node, wait.port);
+      return to?.service === from.service || runsContainers(cluster, from) ? [] : { from, to, wait };
+    },
+  );
+  return Map.groupBy(hops, ({ from }) => from);
+});
+
+/** Whether a wait can account for the delay. Without a baseline, it must be told from a long poll in other ways. */
+const accountsFor = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHealth): boolean => {
+  const { count, requests = count, waitMs = 0, isConnecting } = wait;
+  const isStuck = from === delay.instance && delay.source === 'queue';
+  const continuesWait =
+    from !== delay.instance &&
+    delay.source !== 'errors' &&
+    hasBaseline(cluster, from) &&
+    waitMs >= SEVERE_WAIT_MS / 2;
+  if (requests < 2 && !isStuck && !continuesWait) return false;
+  if (isConnecting) return true;
+  if (wait.hasProgress && waitMs < SEVERE_WAIT_MS) return false;
+  if (delay.source === 'errors' && waitMs < SEVERE_WAIT_MS) return false;
+  if (hasBaseline(cluster, from)) return true;
+  // The clients of a coordination service keep a watch or two open.
+  const isWatch = to?.verdict === 'ok' && cluster.services.get(to.service)?.quorum && count <= 2;
+  return isStuck || (!isWatch && waitMs < cluster.atMs - delay.sinceMs + SUBSCRIPTION_MS);
+};
+
+const waitedMs = ({ wait: { count, waitMs } }: Hop): number => count * (waitMs || SEVERE_WAIT_MS);
+
+/** The waits of an instance for the one service or peer at which it loses the most time. */
+const mainHops = (instance: InstanceState, delay: Delay, cluster: ClusterHealth): readonly Hop[] => {
+  const hops = (observedHops(cluster).get(instance) ?? [])
+    .filter((hop) => accountsFor(hop, delay, cluster))
+    .toSorted((a, b) => waitedMs(b) - waitedMs(a));
+  return hops.filter(
+    ({ to }, index) => index === 0 || (to !== undefined && to.service === hops[0]?.to?.service),
+  );
+};
+
+/** The direct dependencies on the same node that have no port. A Unix socket has no timers. */
+export const localBackends = (
+  { service, node }: InstanceState,
+  cluster: ClusterHealth,
+): readonly InstanceState[] =>
+  dependenciesOf(cluster.topology, service)
+    .flatMap((one) => instanceAt(cluster, { service: one.service, node }) ?? [])
+    .filter(({ checks }) => checks.length === 0);
+
+/** An instance on the way of slow requests, with the sign of slowness from which it was reached. */
+export type WaitState = { readonly delay: Delay; readonly hops: readonly Hop[] };
+
+/** The slow instances, and all those for which they wait. Usually empty. */
+export const waitStates = oncePerCluster((cluster): ReadonlyMap<InstanceState, WaitState> => {
+  const states = new Map<InstanceState, WaitState>();
+  const visit = (instance: InstanceState, delay: Delay): void => {
+    if (states.has(instance)) return;
+    const hops = mainHops(instance, delay, cluster);
+    states.set(instance, { delay, hops });
+    const next = hops.length > 0 ? hops.flatMap(({ to }) => to ?? []) : localBackends(instance, cluster);
+    for (const other of next) visit(other, delay);
+  };
+  const strongestFirst = sortByScores(delaysOf(cluster), ({ isHarmful, source }) => [
+    Number(isHarmful),
+    Number(source !== 'errors'),
+  ]);
+  for (const delay of strongestFirst) visit(delay.instance, delay);
+  return states;
+});
+
+/** The waits for each instance. */
+export const waitsFor = oncePerCluster((cluster) =>
+  Map.groupBy(
+    [...waitStates(cluster).values()].flatMap(({ hops }) => hops),
+    ({ to }) => to,
+  ),
+);
+
+/** The instances on the way of slow requests and their dependencies, by node. */
+const suspectsByNode = oncePerCluster((cluster) => {
+  const slow = groupsOf([...waitStates(cluster)], ([{ service }]) => service).flatMap((same) =>
+    same.slice(0, SAMPLED_INSTANCES),
+  );
+  const all = slow.flatMap(([slowInstance, { delay }]) => {
+    const needed = allDependencies(cluster.topology, slowInstance.service).flatMap((name) =>
+      membersOf(cluster, name).filter(
+        ({ node }, index) => node === slowInstance.node || index < SAMPLED_INSTANCES,
+      ),
+    );
+    return [slowInstance, ...needed].map((instance) => ({ instance, isHarmful: delay.isHarmful }));
+  });
+  return Map.groupBy(all, ({ instance }) => instance.node);
+});
+
+export const suspicionOf = (cluster: ClusterHealth, node: NodeName): Suspicion => {
+  const suspects = suspectsByNode(cluster).get(node);
+  if (suspects === undefined) return 'none';
+  return suspects.some(({ isHarmful }) => isHarmful) ? 'harmful' : 'unusual';
+};
+
+/** The running units of a node for which the costly signals are worth reading. */
+export const suspectUnitsOn = (cluster: ClusterHealth, node: NodeName): readonly UnitName[] => [
+  ...new Set(
+    suspectsByNode(cluster)
+      .get(node)
+      ?.flatMap(({ instance: { unit } }) => (unit && isUp(unit) ? unit.unit : [])),
+  ),
+];
+
+export const DNS_PORT = 53;
+
+/** "PostgreSQL on node03", "api.example (192.0.2.7:443)". */
+export const awaitedText = ({ to, wait: { host, port, name } }: Hop, cluster: ClusterHealth): string => {
+  if (to === undefined && port === DNS_PORT) return `the DNS server ${host}`;
+  if (to === undefined)
+    return name === undefined ? hostPort(host, port) : `${name} (${hostPort(host, port)})`;
+  if (runsContainers(cluster, to)) return `the container at port ${port} on ${to.node}`;
+  return `${serviceTitle(cluster.topology, to.service)} on ${to.node}`;
+};
+
+/** "5 connections wait up to 3.2 s for PostgreSQL on node03". The hops have the same peer. */
+export const hopsText = (hops: Group<Hop>, cluster: ClusterHealth): string => {
+  const count = hops.reduce((sum, { wait }) => sum + wait.count, 0);
+  const longestMs = Math.max(...hops.map(({ wait }) => wait.waitMs ?? 0));
+  const duration = longestMs > 0 ? ` up to ${formatLatency(longestMs)}` : '';
+  const verb = hops[0].wait.isConnecting
+    ? 'cannot be established to'
+    : `${count === 1 ? 'waits' : 'wait'}${duration} for`;
+  return `${plural(count, 'connection')} ${verb} ${awaitedText(hops[0], cluster)}`;
+};

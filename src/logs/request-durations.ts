@@ -1,0 +1,79 @@
+/** Compares the duration of requests with the usual one of their path. A history is changed in place. No I/O. */
+
+import type { UnitTraffic } from '../model/traffic.ts';
+import type { RequestCount } from './access/outcome.ts';
+
+/** A request is slow if it takes `factor` times as long as usual, and at least `leastMs`. */
+const SLOW = { factor: 4, leastMs: 750 };
+/** A mean of fewer requests says too little. */
+const LEAST_REQUESTS = 5;
+/** The past weighs as much as this many requests, so that the usual duration follows a gradual change. */
+const PAST_WEIGHT = 2000;
+/** A path that has not had its usual duration for this long gets a new one, ms. */
+const REBASELINE_MS = 6 * 3_600_000;
+const MAX_PATHS = 250;
+const PATHS_REPORTED = 10;
+
+/** The mean duration of the successful requests of each path, without the slow ones, and the time of the last. */
+export type UsualDurations = Map<
+  string,
+  { readonly count: number; readonly ms: number; readonly atMs: number }
+>;
+
+export const isMuchSlower = (ms: number, usualMs: number): boolean =>
+  ms >= Math.max(SLOW.leastMs, SLOW.factor * usualMs);
+
+/** Undefined until the path has been answered in time often enough. */
+export const usualMsOf = (usual: UsualDurations, path: string): number | undefined => {
+  const { count = 0, ms } = usual.get(path) ?? {};
+  return count >= LEAST_REQUESTS ? ms : undefined;
+};
+
+/** Gives the outcome `slow` to requests that took much longer than usual, and learns from the others. */
+export const withRelativeSlowness = (
+  usual: UsualDurations,
+  request: RequestCount,
+  atMs: number,
+): RequestCount => {
+  const { path, outcome, meanMs, count } = request;
+  if (outcome !== 'ok' || meanMs === undefined || count === 0) return request;
+  // An undated sample of the past has the time 0.
+  const known = usual.get(path);
+  if (known?.atMs === 0) usual.set(path, { ...known, atMs });
+  else if (known && atMs - known.atMs > REBASELINE_MS) usual.delete(path);
+  if (isMuchSlower(meanMs, usualMsOf(usual, path) ?? Infinity)) return { ...request, outcome: 'slow' };
+  const past = usual.get(path) ?? { count: 0, ms: 0 };
+  const ms = (past.ms * past.count + meanMs * count) / (past.count + count);
+  usual.delete(path);
+  usual.set(path, { count: Math.min(PAST_WEIGHT, past.count + count), ms, atMs });
+  if (usual.size > MAX_PATHS) usual.delete(usual.keys().next().value ?? '');
+  return request;
+};
+
+const rounded = (ms: number): number => Number(ms.toPrecision(2));
+
+/** The median duration of each of the busiest paths among these successful requests. */
+export const durationsOf = (
+  usual: UsualDurations,
+  requests: readonly RequestCount[],
+): UnitTraffic['durations'] => {
+  const timed = requests
+    .filter(({ meanMs }) => meanMs !== undefined)
+    .toSorted((a, b) => (a.meanMs ?? 0) - (b.meanMs ?? 0));
+  const all = [...Map.groupBy(timed, ({ path }) => path)].map(([path, classes]) => {
+    const count = classes.reduce((sum, one) => sum + one.count, 0);
+    let faster = 0;
+    const median = classes.find((one) => {
+      faster += one.count;
+      return faster > count / 2;
+    });
+    const usualMs = usualMsOf(usual, path);
+    return {
+      path,
+      count: Math.round(count),
+      ms: rounded(median?.meanMs ?? 0),
+      usualMs: usualMs && rounded(usualMs),
+    };
+  });
+  return all.length === 0 ? undefined : all.toSorted((a, b) => b.count - a.count).slice(0, PATHS_REPORTED);
+};

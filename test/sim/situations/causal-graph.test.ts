@@ -1,0 +1,129 @@
+/** Tests the properties of the causal graph in every simulated situation, and in every recording of a real incident. */
+
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { detectorOf } from '../../../src/diagnose/detectors/list.ts';
+import { judge } from '../../../src/diagnose/judge.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps.ts';
+import { isFault } from '../../../src/diagnose/rank.ts';
+import { observe } from '../../../src/facts/fold-facts.ts';
+import { openRecording } from '../../../src/history/recording/reader.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
+import { causesOf, subjectName } from '../../../src/model/finding.ts';
+import { isLinkUp, isOutOfReach } from '../../../src/model/lookup.ts';
+import type { NodeUnits, UnitFacts } from '../../../src/model/observation.ts';
+import { topologyOf } from '../../unit/diagnose/shop.ts';
+import { startIncident } from '../../unit/diagnose/situations/incident.ts';
+import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
+import { unit } from '../../unit/diagnose/world.ts';
+
+const CORPUS = join(import.meta.dirname, '../../fixtures/corpus');
+const WIKI = topologyOf('{ name: wiki, services: [{ name: wiki, unit: wiki.service }] }').services;
+const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 77 };
+
+/** Evaluates the same moment again, with a wiki on one node. No service needs it, and it needs none. */
+const withWiki = (cluster: Cluster, node: string, state: Partial<UnitFacts>): Cluster => {
+  const { topology, inventory, facts, options, atMs } = cluster;
+  const snapshot = facts.units.get(node) as NodeUnits;
+  const nodes = inventory.nodes.map((one) =>
+    one.name === node ? { ...one, services: [...one.services, 'wiki'] } : one,
+  );
+  return judge({
+    topology: { ...topology, services: [...topology.services, ...WIKI] },
+    inventory: { ...inventory, nodes },
+    facts: observe(facts, [
+      { kind: 'units', node, snapshot: { ...snapshot, units: [...snapshot.units, unit('wiki', state)] } },
+    ]),
+    options,
+    nowMs: atMs,
+    previous: cluster,
+  });
+};
+
+/** The links and the steps of all faults other than the wiki's. */
+const diagnosisOf = (cluster: Cluster): readonly string[] => {
+  const faults = cluster.findings.filter(
+    (one) => !one.id.includes('wiki') && (isFault(one) || one.causedBy.length > 0),
+  );
+  const steps = nextSteps(cluster).filter(({ id }) => !id.includes('wiki'));
+  return [
+    ...faults.map(({ id, causedBy, suspects, explains }) =>
+      JSON.stringify([
+        id,
+        causedBy.map((cause) => cause.id),
+        suspects,
+        explains.filter((one) => !one.includes('wiki')),
+      ]),
+    ),
+    ...steps.map(({ id, lastResort }) => `${id} ${lastResort}`),
+  ].toSorted();
+};
+
+const expectNoEffectOfUnrelatedFault = (cluster: Cluster): void => {
+  const readable = [...cluster.facts.units.keys()].filter(
+    (node) => isLinkUp(cluster, node) && !isOutOfReach(cluster, node),
+  );
+  for (const node of readable.slice(0, 3)) {
+    const failed = withWiki(cluster, node, FAILED);
+    expect(diagnosisOf(failed), `with a failed wiki on ${node}`).toEqual(
+      diagnosisOf(withWiki(cluster, node, {})),
+    );
+    const label = failed.headline.causes?.find(({ id }) => id.includes('wiki'))?.label;
+    if (label !== undefined && !failed.findings[0]?.services.includes('wiki')) expect(label).toBe('also');
+  }
+};
+
+/** A service as a whole is left out, because each further member that fails adds a cause to it. */
+const expectCausesBeforeEffects = ({ findings, facts }: Cluster): void => {
+  for (const { id, sinceMs, causedBy } of findings.filter(({ subjects }) => subjects[0]?.kind !== 'service'))
+    for (const cause of causedBy)
+      expect(
+        cause.sinceMs - Math.max(sinceMs, facts.startedAtMs),
+        `${cause.id} after ${id}`,
+      ).toBeLessThanOrEqual(60_000);
+};
+
+const expectStatedBases = ({ causes }: Cluster): void => {
+  for (const { explains, edges = [] } of causes)
+    expect(edges.map(({ effect }) => subjectName(effect))).toEqual(expect.arrayContaining([...explains]));
+};
+
+const expectTrueLabels = ({ headline, findings: [top] }: Cluster): void => {
+  const proven = (top ? causesOf(top) : []).flatMap(({ id, isUnexplained, hasLoggedReason, suspects }) =>
+    !isUnexplained || (hasLoggedReason && !suspects) ? id : [],
+  );
+  for (const { id, label } of headline.causes ?? []) expect(label === 'cause', id).toBe(proven.includes(id));
+  if (top?.role !== 'cause' && top?.role !== 'symptom') expect(headline.causeLabel).toBeUndefined();
+  if (headline.isUnexplained) expect(headline.causes?.[0]?.log ?? '').not.toMatch(/denied|refused|invalid/iu);
+};
+
+const expectProperties = (cluster: Cluster): void => {
+  expectNoEffectOfUnrelatedFault(cluster);
+  expectCausesBeforeEffects(cluster);
+  expectStatedBases(cluster);
+  expectTrueLabels(cluster);
+};
+
+test.each(SITUATIONS)('the properties hold in the situation: $name', ({ nodes = 3, scenario, happens }) => {
+  const incident = startIncident(nodes, scenario);
+  happens(incident);
+  expectProperties(incident.state());
+});
+
+test.each(readdirSync(CORPUS).filter((name) => name !== 'expected.txt'))(
+  'the properties hold in the recording %s',
+  async (name) => {
+    let last: Cluster | undefined;
+    for await (const { cluster } of (await openRecording([join(CORPUS, name)])).moments()) {
+      const before = last?.findings[0];
+      const [top] = cluster.findings;
+      // A wait or a fault inside a service keeps the headline when its callers begin to fail.
+      if (before?.role === 'cause' && (detectorOf(before).delaysCallers || before.reason?.kind === 'inside'))
+        expect(top?.role, `${top?.summary} after ${before.summary}`).toBe('cause');
+      expectTrueLabels(cluster);
+      last = cluster;
+    }
+    expectProperties(last as Cluster);
+  },
+);

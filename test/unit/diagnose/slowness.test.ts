@@ -1,0 +1,294 @@
+/** Tests how slow and failing requests are traced to a wait, a limit, an error or a change. */
+
+import { describe, expect, it } from 'vitest';
+import { blamesChange, headlineClues } from '../../../src/diagnose/clues/clues.ts';
+import { chainThrough } from '../../../src/diagnose/clues/evidence.ts';
+import { evidenceName } from '../../../src/diagnose/reasons/cause-text.ts';
+import { suspectUnitsOn } from '../../../src/diagnose/signals/waits.ts';
+import { wholeSentence } from '../../../src/diagnose/summary/headline.ts';
+import type { InstanceState } from '../../../src/model/cluster.ts';
+import type { Finding } from '../../../src/model/finding.ts';
+import { assessmentOf } from '../../../src/model/lookup.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
+import { failure, judgedWith, traffic, worldWith } from './web-site.ts';
+import { judged, later, looked, pass, rounds, START, seen, unit } from './world.ts';
+
+const slowRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: 'slow' })] });
+const failedRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: '500' })] });
+
+const sockets = (node: string, facts: Partial<NodeWaits>): Observation => ({
+  kind: 'waits',
+  node,
+  answer: { waits: [], listeners: [], hasBaseline: true, ...facts },
+});
+const flow = (service: string, host: string, port: number, count: number, ms = 0) => ({
+  ...{ unit: `${service}.service`, host, port, count, ms, sinceMs: START },
+});
+const wait = (service: string, host: string, port: number, more: Partial<PeerWait> = {}): PeerWait => ({
+  ...flow(service, host, port, 4),
+  isConnecting: false,
+  waitMs: 3000,
+  requests: 9,
+  connections: 4,
+  lastMs: START + 12_000,
+  ...more,
+});
+const quota = (service: string): Observation => ({
+  kind: 'limits',
+  node: 'node01',
+  answer: [
+    { unit: `${service}.service`, kind: 'cpu', owner: `${service}.service`, value: 5, sinceMs: START },
+  ],
+});
+const logs = (service: string, text: string, sinceMs = START): Observation => ({
+  kind: 'logErrors',
+  node: 'node02',
+  answer: {
+    errors: [{ unit: `${service}.service`, text, priority: 6, sinceMs, perMinute: 60, isNew: true }],
+  },
+});
+const idsOf = (...observations: readonly Observation[]) =>
+  judgedWith(observations).causes.map(({ id }) => id);
+
+describe('a limit', () => {
+  it('ends the chain of waits, which the page of each instance on the way shows', () => {
+    const cluster = judgedWith([
+      slowRequests,
+      sockets('node02', { waits: [wait('app', '10.0.0.1', 6432)] }),
+      quota('pooler'),
+    ]);
+    expect(cluster.headline.sentence).toBe('pooler on node01 is throttled by CPUQuota=5%.');
+    const chain = chainThrough(cluster, cluster.instances.get('app@node02') as InstanceState);
+    expect(chain.map((link) => [evidenceName(link), link.basis])).toEqual([
+      ['users', 'dependency'],
+      ['web@node02', 'dependency'],
+      ['app@node02', 'observed-wait'],
+      ['pooler on node01', undefined],
+    ]);
+  });
+
+  it('is no cause without slowness, off the path of the requests, or of requests that fail at once', () => {
+    expect([
+      idsOf(quota('pooler')),
+      idsOf(slowRequests, quota('proxy')),
+      idsOf(failedRequests, quota('pooler')),
+    ]).toEqual([[], [], []]);
+  });
+
+  it('is read only for a slow service and its dependencies', () => {
+    const unitsWith = (...observations: Observation[]) =>
+      suspectUnitsOn(assessmentOf(judgedWith(observations)), 'node01');
+    expect(unitsWith()).toEqual([]);
+    expect(unitsWith(slowRequests)).toEqual(['app.service', 'pooler.service', 'database.service']);
+  });
+});
+
+it('blames the node that all slow paths have in common', () => {
+  const slowPaths = [flow('app', '10.0.0.1', 6432, 3, 400)];
+  expect(judgedWith([slowRequests, sockets('node02', { slowPaths })]).headline.sentence).toBe(
+    'The network between node01 and node02 is slow: a round trip takes up to 400 ms.',
+  );
+  expect(idsOf(sockets('node02', { slowPaths }))).toEqual([]);
+});
+
+describe('a client with most connections', () => {
+  const server = sockets('node01', {
+    mainClients: [{ ...flow('pooler', '10.0.0.2', 6432, 95), total: 100 }],
+  });
+  const leak = sockets('node02', { pools: [flow('export', '10.0.0.1', 6432, 90)] });
+
+  it('is the cause only if the server lacks connections', () => {
+    expect(
+      judgedWith([failedRequests, server, leak, logs('web', 'FATAL: too many clients')]).headline.sentence,
+    ).toBe('export on node02 holds 90 of the 100 connections to pooler on node01.');
+    expect(idsOf(failedRequests, server, leak)).toEqual([]);
+  });
+
+  it('turns clients that give up into an alarm, also without a baseline', () => {
+    const mainClients = [{ ...flow('pooler', '10.0.0.2', 6432, 95), total: 100 }];
+    const full = sockets('node01', {
+      mainClients,
+      abandoned: [flow('pooler', '', 6432, 5)],
+      hasBaseline: false,
+    });
+    expect(idsOf(full, leak)).toEqual(['connections-held:pooler@node01']);
+  });
+
+  it('is not blamed while it waits for that server itself', () => {
+    const victim = sockets('node02', {
+      pools: [flow('app', '10.0.0.1', 6432, 90)],
+      waits: [wait('app', '10.0.0.1', 6432, { count: 90 })],
+    });
+    expect(idsOf(slowRequests, server, victim)).toEqual(['stalled:pooler@node01']);
+  });
+});
+
+describe('without any log or failing check', () => {
+  const rolesWith = (facts: Partial<NodeWaits>) =>
+    judgedWith([sockets('node02', facts)]).findings.map(({ role }) => role);
+
+  it('clients that give up raise an alarm, if that is known to be new', () => {
+    const abandoned = [flow('database', '', 5432, 3, 5000)];
+    expect([rolesWith({ abandoned }), rolesWith({ abandoned, hasBaseline: false })]).toEqual([
+      ['cause'],
+      ['anomaly'],
+    ]);
+  });
+
+  it.each([
+    ['keep waiting', {}, ['anomaly']],
+    ['wait while others are answered', { hasProgress: true }, []],
+    ['are those of one idle worker', { connections: 1 }, []],
+    ['have only just begun to wait', { lastMs: START }, []],
+  ])('calls that %s give the findings %j', (_, more, roles) => {
+    expect(rolesWith({ waits: [wait('app', '192.0.2.7', 443, more)] })).toEqual(roles);
+  });
+
+  it('a path that is much slower than on the other node is an anomaly', () => {
+    const taking = (node: string, ms: number) =>
+      traffic(node, { durations: [{ path: '/cart', count: 50, ms }] });
+    expect(judgedWith([taking('node01', 50), taking('node02', 3000)]).headline).toMatchObject({
+      verdict: 'ok',
+      sentence: 'web on node02 is slower than usual.',
+      cause: '/cart takes 3.0 s, compared with 50 ms on other nodes',
+    });
+    expect(judgedWith([taking('node01', 2000), taking('node02', 3000)]).findings).toEqual([]);
+  });
+
+  it('a check that is much slower within its limit is an anomaly, unless all are', () => {
+    const slowed = (pattern: RegExp) =>
+      judgedWith([], (target, atMs) =>
+        pattern.test(target.instance) ? pass(target, atMs, {}, 400) : undefined,
+      ).headline.cause;
+    expect([slowed(/web@node02/u), slowed(/./u)]).toEqual([
+      'its check takes 400 ms, compared with 4 ms on other nodes',
+      undefined,
+    ]);
+  });
+});
+
+it.each([
+  ['web', 'ERROR: password authentication failed', START, true],
+  ['database', 'ERROR: column "price" does not exist', START, true],
+  ['proxy', 'ERROR: password authentication failed', START, false],
+  ['web', 'ERROR: password authentication failed', START + 600_000, false],
+  ['web', '[error] PHP Warning: Undefined variable', START, false],
+])('the record of %s, %j, since %d explains failing requests: %s', (service, text, sinceMs, explains) => {
+  const { headline } = judgedWith([failedRequests, logs(service, text, sinceMs)]);
+  expect(wholeSentence(headline)).toMatch(explains ? /requests fail.*\)\.$/u : /No cause found\.$/u);
+});
+
+it('takes a dependency that fails ten minutes after the requests for a suspect, and not for their cause', () => {
+  const units = ['database', 'pooler', 'web', 'proxy'].map((name) => unit(name));
+  const failedAfter = (ms: number) => {
+    const world = rounds(later(worldWith([failedRequests]), ms), 1);
+    const { findings } = judged(
+      looked(world, 'node02', [
+        ...units,
+        unit('app', { active: 'failed', sub: 'failed', result: 'exit-code' }),
+      ]),
+    );
+    const { causedBy, suspects } = findings.find((one) => one.kind === 'failing-requests') as Finding;
+    return [causedBy.map(({ id }) => id), suspects];
+  };
+  expect(failedAfter(0)).toEqual([['failed:app@node02'], undefined]);
+  expect(failedAfter(600_000)).toEqual([[], ['failed:app@node02']]);
+});
+
+it.each([
+  [['/etc/shop/config.ini'], 'config.ini changed 4 s before', true],
+  [[], 'site.conf changed 1 s before, but also on a healthy node', false],
+  [['/etc/shop/config.ini', '/etc/motd'], 'config.ini changed 4 s before', false],
+])(
+  'with %j changed only on the failing node, the clue is %j, and is the likely cause: %s',
+  (paths, text, isLikely) => {
+    const sinceMs = START + 14_000;
+    const changed = (node: string, only: readonly string[]): Observation => {
+      const files = [
+        ...only.map((path) => ({ path, atMs: sinceMs - 4000 })),
+        { path: '/etc/web/site.conf', atMs: sinceMs - 1000 },
+      ];
+      return {
+        kind: 'changes',
+        node,
+        answer: {
+          atMs: sinceMs,
+          hasJournal: true,
+          changes: files.map((file) => ({ kind: 'file', ...file })),
+        },
+      };
+    };
+    const requests = traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] });
+    const cluster = judged(seen(worldWith([requests]), [changed('node01', []), changed('node02', paths)]));
+    const clues = headlineClues(cluster);
+    expect([clues[0]?.text, blamesChange(cluster, clues)]).toEqual([text, isLikely]);
+  },
+);
+
+it.each([
+  ['000000010000000000000004', '000000010000000000000005', 'ok'],
+  ['0000000100000000000000FF', '000000010000000100000000', 'ok'],
+  ['000000010000000000000009', '000000010000000000000005', 'degraded'],
+  [undefined, '000000010000000000000005', 'degraded'],
+])(
+  'when the primary has archived %s, a standby that waits for %s is %s',
+  (writtenSegment, awaitedSegment, verdict) => {
+    const fault = { kind: 'no-wal', means: 'it does not stream', remedy: 'read its log' };
+    const cluster = judgedWith([
+      { kind: 'titles', node: 'node01', answer: [{ unit: 'database.service', writtenSegment }] },
+      { kind: 'titles', node: 'node02', answer: [{ unit: 'database.service', awaitedSegment, fault }] },
+    ]);
+    expect(cluster.verdict).toBe(verdict);
+  },
+);
+
+it('keeps the blame on a limit beside a short wait for an outside host, or beside clients that lose packets', () => {
+  const bystanders = {
+    waits: [wait('app', '192.0.2.7', 443, { waitMs: 350 })],
+    slowPaths: [flow('web', '', 8080, 3)],
+  };
+  expect(idsOf(slowRequests, sockets('node02', bystanders), quota('database'))).toEqual([
+    'cpu-limit:database@node01',
+  ]);
+});
+
+it('points to the log of a dependency that cannot be read, while no cause is known', () => {
+  const answer = ['proxy', 'app'].map((name) => ({
+    subject: `${name}/error.log`,
+    why: 'no rights',
+    remedy: 'add them',
+  }));
+  const clues = headlineClues(judgedWith([failedRequests, { kind: 'blindSpots', node: 'node02', answer }]));
+  expect(clues.map(({ text }) => text)).toEqual([
+    'the reason may be in app/error.log on node02, which plasmatop cannot read',
+  ]);
+});
+
+it('lists what happened to a dependency before what happened to an unrelated service', () => {
+  const sinceMs = START + 14_000;
+  const starts = ['proxy', 'cleanup', 'app'].map((name, at) => ({
+    unit: `${name}.service`,
+    isReload: false,
+    atMs: sinceMs - 1000 * at,
+  }));
+  const cluster = judgedWith([
+    traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] }),
+    { kind: 'changes', node: 'node02', answer: { atMs: sinceMs, hasJournal: true, changes: [], starts } },
+  ]);
+  expect(headlineClues(cluster)[0]?.text).toMatch(/^app started.* · cleanup started/u);
+});
+
+it('does not blame a web server whose application is seen to wait only on another node', () => {
+  const requests = traffic('node01', {
+    unit: 'proxy.service',
+    failedShare: 0.1,
+    failures: [failure({ outcome: 'slow' })],
+  });
+  const atProxy = sockets('node01', {
+    waits: [wait('proxy', '10.0.0.1', 8080), wait('proxy', '10.0.0.2', 8080)],
+  });
+  const atApp = sockets('node02', { waits: [wait('app', '192.0.2.7', 443, { count: 1, requests: 1 })] });
+  expect(idsOf(requests, atProxy, atApp)).toEqual(['stalled:app@node02']);
+  expect(judgedWith([requests, atProxy]).headline.isUnexplained).toBe(true);
+});
