@@ -23,6 +23,7 @@ const USER_FAILS: Readonly<Record<string, RegExp>> = {
   hpc: /nobody can (?:submit|look up)|cannot .*write .*database/iu,
   mail: /no mail is|nobody can log in/iu,
   archive: /nobody reaches|searches fail|Pacemaker manages stop/iu,
+  cloud: /nobody (?:reaches|can log in)/iu,
   site: /nobody (?:reaches|can order)|orders fail/iu,
 };
 
