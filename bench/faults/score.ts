@@ -164,9 +164,12 @@ const namesPlace = (text: string, { nodes, unit }: Fault): boolean => {
   return hasNode && (unit === undefined || namesUnit(text, unit));
 };
 
+/** A header that still waits for the data of a node names that node, but does not blame it. */
+const isUndecided = (header: Header): boolean => /not known yet|Trying again/u.test(headlineOf(header));
+
 /** Whether the first cause names the unit and a node of one of these faults. */
 export const isRightAbout = (faults: readonly Fault[], header: Header): boolean =>
-  !isGreen(header) && faults.some((fault) => namesPlace(blamedPlace(header), fault));
+  !isGreen(header) && !isUndecided(header) && faults.some((fault) => namesPlace(blamedPlace(header), fault));
 
 /** The headline and the first cause with its clues, up to the next cause or the steps. */
 const firstCause = (header: Header): string => {

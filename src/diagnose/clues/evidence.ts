@@ -13,7 +13,7 @@ import {
   stepSubject,
   subjectNode,
 } from '../../model/finding.ts';
-import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { causeOf, explainedBy, instancesAmong, subjectStep, unitNameAt } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { closure } from '../../model/topology/graph.ts';
@@ -126,13 +126,6 @@ const linksAlong = (
     ...observed.map((words) => ({ subject: node, words })),
     ...linksAlong(cluster, rest, cause),
   ];
-};
-
-/** The chain from an instance to its cause; empty if the instance has no problem. */
-export const evidenceFor = (cluster: Cluster, id: InstanceId): readonly Evidence[] => {
-  const instance = cluster.instances.get(id);
-  const cause = instance && causeOf(cluster, instance);
-  return instance && cause ? linksAlong(cluster, pathFrom(instanceSubject(instance), cause), cause) : [];
 };
 
 /**

@@ -4,6 +4,7 @@ import {
   type Condition,
   type Fault,
   failsTrial,
+  isRightAbout,
   scoreTrial,
   type Trial,
 } from '../../../bench/faults/score.ts';
@@ -143,4 +144,11 @@ test('harm fails any run, and a false calm fails a fixed trial even if the cause
   expect(fixedAndDrawn(namedFrom(15))).toEqual([false, false]);
   expect(fixedAndDrawn(namedFrom(40))).toEqual([true, false]);
   expect(fixedAndDrawn(namedFrom(15), { actions: [lostWrite] })).toEqual([true, true]);
+});
+
+test('a header that still waits for a node does not count as naming its fault', () => {
+  const isRight = (line: string) =>
+    isRightAbout([{ kind: 'apart', nodes: ['node02'] }], { atMs: 0, lines: [line] });
+  expect(isRight('? It is not known yet what runs on node02.')).toBe(false);
+  expect(isRight('◐ node02 is cut off from node01.')).toBe(true);
 });

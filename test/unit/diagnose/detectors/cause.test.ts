@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { headlineClues } from '../../../../src/diagnose/clues/clues.ts';
-import { evidenceFor } from '../../../../src/diagnose/clues/evidence.ts';
 import { evidenceText, explainsText, isAgeUnknown } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
@@ -20,6 +19,7 @@ import {
   type World,
   worldOf,
 } from '../world.ts';
+import { chainFrom } from './chain.ts';
 
 type Answers = Parameters<typeof rounds>[2];
 
@@ -31,9 +31,7 @@ const refused =
 
 const chain = (world: World, id: `${string}@${string}`): readonly string[] => {
   const cluster = judged(world);
-  return evidenceFor(cluster, id).map(
-    (link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`,
-  );
+  return chainFrom(cluster, id).map((link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`);
 };
 
 describe('the evidence', () => {
@@ -73,7 +71,7 @@ describe('the evidence', () => {
     crash('flaredb.service', ['node03']);
     wait(90);
     const cluster = state();
-    const reported = evidenceFor(cluster, 'iam@node01').map(evidenceText);
+    const reported = chainFrom(cluster, 'iam@node01').map(evidenceText);
     expect(reported).toEqual([
       'iam@node01: 503 database disconnected',
       'flaredb: 1 of 3 votes, 2 needed',

@@ -1,7 +1,6 @@
 /** Nodes that answer ssh but no health check in time: when this is one cause, and how it is reported. */
 
 import { describe, expect, test } from 'vitest';
-import { evidenceFor } from '../../../../src/diagnose/clues/evidence.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { evidenceText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -25,6 +24,7 @@ import {
   type World,
   worldOf,
 } from '../world.ts';
+import { chainFrom } from './chain.ts';
 
 const ALL = ['node01', 'node02', 'node03'];
 
@@ -193,7 +193,7 @@ describe('a network path fault', () => {
   test('has ssh and systemd as evidence for the node, and the checks against it', () => {
     const world = later(silent(['node02'], ['iam', 'flashdns']), 1000);
     const cluster = judged(world);
-    const reported = evidenceFor(cluster, 'iam@node02');
+    const reported = chainFrom(cluster, 'iam@node02');
     expect(reported.map(evidenceText)).toEqual([
       'iam@node02: timeout',
       'node02: ssh answers, and systemd reports 2 units active',
@@ -209,7 +209,7 @@ describe('a network path fault', () => {
       return target.service === 'iam' ? { ...late, phases: { connectMs: 3, totalMs: 1500 } } : late;
     };
     const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
-    const reported = evidenceFor(judged(world), 'k8shost@node02');
+    const reported = chainFrom(judged(world), 'k8shost@node02');
     expect(reported[2]?.words).toMatch(/; 1 got a connection$/u);
   });
 

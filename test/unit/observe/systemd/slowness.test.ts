@@ -43,6 +43,25 @@ it.each([
   expect(measure(lines).map(({ kind }) => kind)).toEqual(kinds);
 });
 
+it.each([
+  ['a request', 3, ['wait']],
+  ['a one-way stream', 900, []],
+])('measures %s without an answer, with %i sent segments, as %j', (_, segments, kinds) => {
+  const lines = [
+    'ESTAB 0 0 10.0.0.1:40000 10.0.0.2:514 cgroup:/system.slice/web.service',
+    `\t cubic data_segs_out:${segments} data_segs_in:2 lastsnd:2000 lastrcv:9000`,
+  ];
+  expect(measure(lines).map(({ kind }) => kind)).toEqual(kinds);
+});
+
+it('drops the addresses of outside clients from a slow path', () => {
+  const lines = [7, 8, 9].flatMap((host) => [
+    `ESTAB 0 0 10.0.0.1:80 192.0.2.${host}:40000 cgroup:/system.slice/web.service`,
+    '\t cubic rtt:2400.5/3',
+  ]);
+  expect(measure(lines)).toMatchObject([{ kind: 'slow-path', host: '' }]);
+});
+
 it('counts an open DNS query as a wait', () => {
   expect(
     measureLookups(['0 0 10.0.0.1:41234 10.0.0.53:53 uid:33 cgroup:/system.slice/app.service <->']),
