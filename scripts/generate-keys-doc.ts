@@ -16,6 +16,7 @@ const PLACES: Readonly<Partial<Record<Scope, string>>> = {
   'first-boot': 'boot view',
   steps: 'list of next steps',
   detail: 'detail page',
+  'command-line': 'input of a command',
   'logs-search': 'log search',
 };
 

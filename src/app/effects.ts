@@ -6,6 +6,7 @@ import type { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import type { Effect, EffectHandlers } from '../state/effects.ts';
 import { isRemotePageOpen } from '../state/remote-page.ts';
 import type { AppStore } from '../state/store.ts';
+import { runAndShowOutput } from './remote-pages/output.ts';
 import { readPage } from './remote-pages/read.ts';
 import type { ClusterSession } from './session.ts';
 
@@ -34,8 +35,15 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
     store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
   return {
     plan: ({ request }) => session().showPlan(request),
-    'run-plan': ({ plan, reason }) =>
-      session().rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed }) ?? refuseWithoutSsh(),
+    'run-plan': ({ plan, reason, outputPage }) => {
+      const { rollouts } = session();
+      const request = { reason, hasTypedName: !!plan.typed };
+      if (rollouts === undefined) return refuseWithoutSsh();
+      if (outputPage === undefined) return rollouts.execute(plan, request);
+      return runAndShowOutput(rollouts, plan, request, (lines) =>
+        store.dispatch({ kind: 'remote-page', remotePage: { request: outputPage, lines } }),
+      );
+    },
     'steer-rollout': ({ id, how }) => session().rollouts?.steer(id, how),
     maintenance: ({ request }) => session().recordMaintenance(request),
     'open-logs': ({ request }) => logs.open(request),

@@ -20,6 +20,7 @@ import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
+import { isAdHoc } from '../model/actions/own-command.ts';
 import { endedWell } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
@@ -165,6 +166,8 @@ export const createSession = ({
   });
 
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
+    // No fact about a unit changes the plan of an ad hoc command, and a slow node must not delay it.
+    if (plans.some(({ own }) => isAdHoc(own))) return;
     const byNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
     const peers = nodesToCompare(

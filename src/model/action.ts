@@ -24,8 +24,13 @@ const ownCommandSchema = z.object({
   reboots: z.boolean(),
   /** The timeout of the command. The services then get the same time again to recover. */
   timeoutMs: z.number(),
+  /**
+   * The shell command line of an ad hoc command, which the operator has typed in the console. Such a command is tied to
+   * no unit, runs on all its nodes at once, and is judged by its exit code alone.
+   */
+  adHocLine: z.string().optional(),
 });
-/** A command that the operator has defined in the configuration. */
+/** A command that the operator has defined in the configuration, or has typed. */
 export type OwnCommand = Shape<typeof ownCommandSchema>;
 
 export const requestSchema = z.object({

@@ -15,7 +15,7 @@ export type RemotePageRequest = {
   readonly service: string;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
-  /** Only for `output`. */
+  /** Only for the `output` of a command that changes nothing. An ad hoc command runs as an action instead. */
   readonly run?: { readonly own: OwnCommand; readonly nodes: readonly string[] };
 };
 

@@ -1,8 +1,10 @@
 /** Handles the open confirmation: what it asks for, the text typed into it, and the effect of the answer. */
 
 import { coversPlan } from '../act/plan/consent.ts';
+import { isAdHoc } from '../model/actions/own-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import { runAdHoc } from './ad-hoc.ts';
 import { maintenanceRequest } from './maintenance.ts';
 import { type Change, withEffect, withTerminalLent, withUi } from './outcome.ts';
 import type { AppState, Dialog, Ui, Why } from './state.ts';
@@ -161,8 +163,10 @@ export const confirm = (state: AppState): Change => {
     const how = dialog.how === 'resume' ? 'resume' : 'abort';
     return withEffect(closed, { kind: 'steer-rollout', id: dialog.id, how });
   }
-  const unmarked = withUi(closed, { marks: new Set() });
-  return withEffect(unmarked, { kind: 'run-plan', plan: dialog.plan, ...reasonOf(dialog) });
+  const { plan } = dialog;
+  const run = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
+  if (isAdHoc(plan.own)) return runAdHoc(closed, plan.own, run);
+  return withEffect(withUi(closed, { marks: new Set() }), run);
 };
 
 /** Longer than the pause between two letters of a typed word. */

@@ -37,8 +37,13 @@ export type Effect =
   | { readonly kind: 'suspend' }
   /** Makes a plan from the live cluster; answered with the event `planned`. */
   | { readonly kind: 'plan'; readonly request: PlanRequest }
-  /** `reason`: typed by the operator, where one is required. */
-  | { readonly kind: 'run-plan'; readonly plan: RolloutPlan; readonly reason?: string }
+  /** `reason`: typed by the operator, where one is required. `outputPage` gets the output of an ad hoc command. */
+  | {
+      readonly kind: 'run-plan';
+      readonly plan: RolloutPlan;
+      readonly reason?: string;
+      readonly outputPage?: RemotePageRequest;
+    }
   /** Writes the start or the end of maintenance to the audit, from which it is read back as a fact. */
   | { readonly kind: 'maintenance'; readonly request: MaintenanceRequest }
   | { readonly kind: 'steer-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }

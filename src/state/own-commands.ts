@@ -17,7 +17,10 @@ export const ownKey = (name: string): OwnKey => `own:${name}`;
 export const isOwnKey = (command: string): command is OwnKey => command.startsWith('own:');
 
 /** Returns a target for each marked node, or else each node of the selected row. `oneNode` prefers the leader. */
-export const ownTargets = (state: AppState, { services, oneNode }: OwnCommand): readonly ActionTarget[] => {
+export const ownTargets = (
+  state: AppState,
+  { services, oneNode }: Pick<OwnCommand, 'services' | 'oneNode'>,
+): readonly ActionTarget[] => {
   const marked = markedTargets(state);
   const places = marked.length > 0 ? marked : [stopOf(state, selectedSubject(state)) ?? []].flat();
   // A row of the units view may have fewer nodes than its service.
@@ -27,7 +30,9 @@ export const ownTargets = (state: AppState, { services, oneNode }: OwnCommand): 
     const onNode = places.filter((place) =>
       'node' in place ? place.node === node : nodeServices.includes(place.service),
     );
-    if (services.length === 0) return onNode.length === 0 ? [] : [{ kind: 'node', node }];
+    // The row of an unwatched unit has nodes, but belongs to no service.
+    const isChosen = onNode.length > 0 || (marked.length === 0 && rowNodes !== undefined);
+    if (services.length === 0) return isChosen ? [{ kind: 'node', node }] : [];
     const service = services.find(
       (name) =>
         nodeServices.includes(name) &&

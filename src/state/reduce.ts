@@ -93,6 +93,7 @@ const undoEsc = (state: AppState, before: AppState): Change => {
       'marks',
       'noted',
       'palette',
+      'commandLine',
       'pageLines',
       'ignored',
       'isMoving',

@@ -14,8 +14,14 @@ export const placeToRead = (state: AppState) => {
   return { service: place.service, node: place.kind === 'instance' ? place.node : undefined };
 };
 
+/** Opens the page without any lines. */
+export const withRemotePage = (state: AppState, request: RemotePageRequest): AppState => ({
+  ...push(state, frameOf('remote-page', selectedSubject(state))),
+  remotePage: { request },
+});
+
 export const showRemotePage = (state: AppState, request: RemotePageRequest): Outcome => ({
-  state: { ...push(state, frameOf('remote-page', selectedSubject(state))), remotePage: { request } },
+  state: withRemotePage(state, request),
   effects: [{ kind: 'read-remote-page', request }],
 });
 

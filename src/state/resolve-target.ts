@@ -232,6 +232,9 @@ const areAll = (state: AppState, test: (unit: UnitFacts) => boolean): boolean =>
 /** Returns the node on which a shell would open, or why the selected row has none. */
 export const resolveShellNode = (state: AppState): { readonly node: NodeName } | string => {
   const subject = selectedSubject(state);
+  const unwatched = subject === undefined ? selectedUnit(state) : undefined;
+  if (unwatched !== undefined)
+    return unwatched.nodes.length === 1 ? { node: unwatched.node } : 'unfold this row, and choose one node';
   if (subject === undefined) return 'nothing is selected';
   const { targets, note } = resolveTarget(state, 'restart');
   const target = targetOf(subject) ?? (targets.length === 1 ? targets[0] : undefined);

@@ -5,6 +5,7 @@ import type { FleetReport } from '../diagnose/fleet/headline.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { JournalEvent } from '../logs/model.ts';
+import type { ActionTarget } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
 import type { Activities } from '../model/activity.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
@@ -126,6 +127,9 @@ type Palette = {
   readonly at: string | undefined;
 };
 
+/** The input of an ad hoc command. Its nodes are fixed when it opens, because the cursor may move by itself. */
+export type CommandLine = { readonly text: string; readonly targets: readonly ActionTarget[] };
+
 type TreeMode = 'levels' | 'dependencies';
 
 export type Ui = {
@@ -149,6 +153,7 @@ export type Ui = {
   readonly autoBoot: 'due' | 'open' | 'over';
   readonly dialog: Dialog | undefined;
   readonly palette: Palette | undefined;
+  readonly commandLine?: CommandLine;
   readonly notice: Notice | undefined;
   /** Ids of ended actions whose end the operator has acknowledged. */
   readonly noted: ReadonlySet<string>;

@@ -1,5 +1,6 @@
-/** Edits the text of whichever input is open: a confirmation, the palette, the search of a log, or the filter. */
+/** Edits the text of whichever input is open: a confirmation, a command line, the palette, a log's search, or the filter. */
 
+import { withCommandLine } from './ad-hoc.ts';
 import { editDialog, UNSEEN } from './dialog.ts';
 import { withLogs } from './logs/reduce.ts';
 import { withUi } from './outcome.ts';
@@ -10,13 +11,15 @@ const TEXT_MAX = 80;
 
 /** Adds typed text to the open input; without one the text is dropped. */
 export const typeText = (state: AppState, text: string): AppState =>
-  state.ui.dialog === undefined
+  state.ui.dialog === undefined && state.ui.commandLine === undefined
     ? editText(state, (before) => [...before, ...text].slice(0, TEXT_MAX).join(''))
     : editText(state, (before) => `${before}${text}`);
 
 export const editText = (state: AppState, edit: (text: string) => string): AppState => {
-  const { dialog, filter, palette } = state.ui;
+  const { dialog, filter, palette, commandLine } = state.ui;
   if (dialog !== undefined) return withUi(state, { dialog: editDialog(dialog, edit) });
+  if (commandLine !== undefined)
+    return withCommandLine(state, { ...commandLine, text: edit(commandLine.text).replace(UNSEEN, '') });
   if (palette !== undefined) {
     const text = edit(palette.text).replace(UNSEEN, '');
     return withUi(state, { palette: { text, at: undefined }, notice: undefined });

@@ -12,9 +12,16 @@ import { siblingsRefusal, type UnitRow, watchedAs } from './units.ts';
 /** These commands work on an unwatched unit, because looking at a unit must not change any verdict. */
 export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file', 'differences'];
 
+/** These commands need only the nodes of a row. */
+const NODE_COMMANDS: readonly string[] = ['run-command', 'reboot', 'shell'];
+
 /** True for keys that act on a service. A key that also works in the impact view acts on the whole cluster. */
 const needsService = ({ command, scopes }: KeyRow): boolean =>
-  command === 'open' || (scopes.includes('units') && scopes.includes('detail') && !scopes.includes('impact'));
+  command === 'open' ||
+  (!NODE_COMMANDS.includes(command) &&
+    scopes.includes('units') &&
+    scopes.includes('detail') &&
+    !scopes.includes('impact'));
 
 /** If the cursor is on an active timer: its row, with the timer's job as the unit. */
 const jobRow = (state: AppState): UnitRow | undefined => {

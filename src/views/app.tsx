@@ -6,6 +6,7 @@ import { useFrame } from '../hooks/use-frame.ts';
 import { useSelector, useStore } from '../hooks/use-store.ts';
 import { useUnreadable } from '../hooks/use-unreadable.ts';
 import { ViewportContext } from '../hooks/use-viewport.ts';
+import { CommandInput } from './confirm/command-input.tsx';
 import { Confirm } from './confirm/confirm.tsx';
 import { CurrentView } from './current-view.tsx';
 import { Footer } from './frame/footer.tsx';
@@ -58,6 +59,13 @@ const Part = ({
 const Dialog = () => {
   const dialog = useSelector(({ ui }) => ui.dialog);
   const palette = useSelector(({ ui }) => ui.palette);
+  const commandLine = useSelector(({ ui }) => ui.commandLine);
+  if (dialog === undefined && commandLine !== undefined)
+    return (
+      <Part name="command input" rows={3}>
+        <CommandInput input={commandLine} />
+      </Part>
+    );
   if (dialog === undefined)
     return (
       palette && (

@@ -6,6 +6,7 @@
 
 import { deadUnits, fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
@@ -155,6 +156,7 @@ const namedOfService = (
 
 const namedUnits = (input: ActionContext, factsOf: FactsOf): NamedUnits => {
   const { topology, target, known, snapshot } = input;
+  if (isAdHoc(input.own)) return { units: [], leftDown: [] };
   const own = topology.services.filter(
     ({ name }) => input.own?.services.includes(name) && known?.services.includes(name),
   );

@@ -7,7 +7,7 @@
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
 import type { OwnCommand } from '../../model/action.ts';
-import { isBuiltInReboot } from '../../model/actions/own-command.ts';
+import { isAdHoc, isBuiltInReboot } from '../../model/actions/own-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
 import {
@@ -106,7 +106,7 @@ const systemctlChanges = (
   return withSystemdJobs(facts, topologyChanges(context, affected), roots, verbs[context.verb].change);
 };
 
-/** A user-defined command may do anything. For the forecast, it counts as a reboot or as a restart of its services. */
+/** A custom command may do anything. Unless it is ad hoc, it is forecast as a reboot or as a restart of its services. */
 const commandChanges = (
   command: OwnCommand,
   { units, takesAlong }: AffectedUnits,
@@ -114,6 +114,8 @@ const commandChanges = (
 ): readonly PlannedChange[] => {
   if (isBuiltInReboot(command)) return rebootChanges(facts);
   const { node } = facts;
+  if (isAdHoc(command))
+    return [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
   const assumed = command.reboots
     ? rebootChanges(facts)
     : [...units, ...takesAlong].map(

@@ -7,6 +7,7 @@
 import { readNode } from '../../diagnose/first-boot/entries.ts';
 import type { Action, ActionTarget } from '../../model/action.ts';
 import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
@@ -49,6 +50,7 @@ const unmetRequirements = ({ topology, known, cluster, units, snapshot }: GuardI
 /** Refuses a verb that does not apply to the present state of its target. */
 const verbRefusals = (input: GuardInput): string[] => {
   const { verb, target, units, starts, leftDown, snapshot } = input;
+  if (isAdHoc(input.own)) return [];
   if (input.own !== undefined) {
     // The result of a user-defined command is verified against the units and the boot id from before it.
     const isKnown = (input.own.reboots ? snapshot?.bootId : snapshot) !== undefined;
@@ -72,9 +74,10 @@ const verbRefusals = (input: GuardInput): string[] => {
 };
 
 /** Refuses a node that ssh does not reach, or whose systemd does not answer. */
-const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): string[] => {
+const linkRefusal = ({ verb, own }: GuardInput, node: NodeName, link: LinkState): string[] => {
   // A start of the boot target needs no data, and is what brings systemd's bus back.
-  if (link.state === 'up' || (verb === 'bring-up' && isSystemdSilent(link))) return [];
+  const needsOnlySsh = verb === 'bring-up' || isAdHoc(own);
+  if (link.state === 'up' || (needsOnlySsh && isSystemdSilent(link))) return [];
   if (link.state === 'none') return [`there is no ssh connection to ${node} yet`];
   // During a new attempt, the failure of the previous one is the useful reason.
   const failure = link.state === 'connecting' ? link.after : link.failure;

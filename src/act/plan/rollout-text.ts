@@ -28,9 +28,10 @@ export const rolloutName = (plan: RolloutPlan): string => {
 };
 
 /** Returns the rollout's name, or counts the remaining targets if some of the requested ones are left out. */
-const scopeText = ({ name, targets, steps }: RolloutPlan): string => {
+const scopeText = ({ name, own, targets, steps }: RolloutPlan): string => {
   if (steps.length === 0 || steps.length === targets.length) return name;
   const count = `${steps.length} of ${targets.length}`;
+  if (own !== undefined) return `${own.name} on ${count} nodes`;
   const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : undefined)));
   const [service] = services;
   return services.size === 1 && service !== undefined ? `${service} on ${count} nodes` : `${count} targets`;

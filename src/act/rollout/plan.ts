@@ -5,6 +5,7 @@
 
 import type { Action, ActionTarget, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { hasEnded, rolloutOfOne } from '../../model/actions/rollouts.ts';
 import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -139,11 +140,9 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
       stoppedBefore,
     });
   };
-  const independent = inOrder(
-    cluster,
-    targets.map((target) => planStep(target, [])),
-    (plan) => plan,
-  );
+  const separate = targets.map((target) => planStep(target, []));
+  // The first step gives the name to type, which for an ad hoc command should not depend on who leads.
+  const independent = isAdHoc(input.own) ? separate : inOrder(cluster, separate, (plan) => plan);
   const standsBy = (target: ActionTarget): boolean =>
     target.kind === 'instance' && isStandby(instanceAt(cluster, target));
   const leftOut = independent.flatMap((one) => {
@@ -201,7 +200,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
 export const planRollout = (input: RolloutInput): RolloutPlan => {
   const [target, ...others] = unique(input.targets);
   if (target !== undefined && others.length === 0) return rolloutOfOne(planAction({ ...input, target }));
-  const mayWait = canRoll(input.verb);
+  const mayWait = canRoll(input.verb) && !isAdHoc(input.own);
   const mayStart = mayWait || verbs[input.verb].needsHealth;
   if (!mayStart || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
     return planSteps(input, mayWait);

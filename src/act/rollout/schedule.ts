@@ -6,6 +6,7 @@
 
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { endedWell } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -72,6 +73,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const { clock } = options;
   const { plan } = initial;
   const isFix = plan.verb === 'fix';
+  const failedNodeText = isAdHoc(plan.own) ? 'ended with errors' : 'stopped after a failure';
   const begunMs = clock.monotonic();
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
@@ -195,8 +197,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
         return isLate ? stopped(notFixedText(cluster)) : undefined;
       }
       const objection = gateObjection(cluster, due, sinceMs);
-      if (objection === undefined)
-        return due[0] ?? (hasFailedNode ? stopped('stopped after a failure') : done());
+      if (objection === undefined) return due[0] ?? (hasFailedNode ? stopped(failedNodeText) : done());
       report('gate', objection);
       gateClosedAtMs ??= nowMs;
       const isLate = nowMs - gateClosedAtMs >= plan.gateMs;

@@ -5,6 +5,7 @@
  */
 
 import type { Plan } from '../../model/action.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { AuditRecord } from '../audit/model.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
@@ -48,8 +49,8 @@ export const claimTurn = async (
 
   let lease: Lease | undefined;
   let written: AuditResult | 'done-already' | 'busy' = 'busy';
-  // An action that interrupts nothing cannot conflict with another one.
-  if (others !== undefined && verbs[plan.verb].interrupts) {
+  // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
+  if (others !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.own)) {
     lease = await others.take(
       intent.id,
       plan,

@@ -7,6 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
+import type { CommandOutput } from '../../model/actions/own-command.ts';
 import { endedWell, isHandedOver } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/pick.ts';
@@ -36,6 +37,8 @@ export type ExecuteOptions = {
   readonly hasTypedName?: boolean;
   /** If set, the job of a timer is watched until it ends, however long that takes, or until this signal aborts. */
   readonly awaitsJobEnd?: AbortSignal;
+  /** Receives the output of an ad hoc command. */
+  readonly onOutput?: (output: CommandOutput) => void;
 };
 
 export type Runner = ReturnType<typeof createRunner>;
@@ -181,6 +184,7 @@ export const createRunner = (options: RunnerOptions) => {
     const result = await sendCommands(options, plan, link, {
       signal,
       input,
+      onOutput: execution.request.onOutput,
       onCommand: (command, isLast) => {
         execution.hasSent = true;
         sent = { wallMs: clock.now(), monotonicMs: clock.monotonic() };

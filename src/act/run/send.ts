@@ -2,11 +2,19 @@
 
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
-import { isBuiltInReboot, type OwnCommand, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
+import {
+  type CommandOutput,
+  isAdHoc,
+  isBuiltInReboot,
+  type OwnCommand,
+  ownExitText,
+  ownWaitMs,
+} from '../../model/actions/own-command.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { ABANDONED, type ActionEnd, type LostResult } from '../outcome/goal.ts';
 import { failureSummary } from './command-error.ts';
+import { captureLimits, outputOf } from './command-output.ts';
 import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
 
 /**
@@ -39,6 +47,38 @@ type SendOptions = {
   readonly input: string | undefined;
   /** Called before each command. `isLast` marks the command that does what the operator asked for. */
   readonly onCommand: (command: readonly string[], isLast: boolean) => void;
+  /** Receives the output of an ad hoc command, which is kept out of the action so that it is never stored. */
+  readonly onOutput?: (output: CommandOutput) => void;
+};
+
+/** An ad hoc command has no effect to verify, so its action ends with it. */
+const adHocEnd = (result: RunResult, message: string): ActionEnd => {
+  if (result.ok) {
+    const exitCode = result.truncated ? undefined : result.exitCode;
+    return { outcome: exitCode === 0 ? 'succeeded' : 'failed', message, exitCode };
+  }
+  const { kind } = result.failure;
+  if (!result.sent)
+    return { outcome: kind === 'cancelled' ? kind : 'failed', message: `nothing was sent: ${message}` };
+  if (kind === 'cancelled') return { ...ABANDONED, message: 'no longer watched; the command may still run' };
+  // The detail of an ssh failure may quote the command's stderr.
+  return kind === 'timeout'
+    ? { outcome: 'timeout', message: 'no result in time; the command may still run' }
+    : { outcome: 'unknown', message: 'the ssh session was lost; the command may still run' };
+};
+
+const sendAdHoc = async (
+  command: OwnCommand,
+  argv: readonly string[],
+  link: Link,
+  { signal, onCommand, onOutput }: SendOptions,
+): Promise<ActionEnd> => {
+  onCommand(argv, true);
+  const result = await link.run(argv, { ...captureLimits(command), signal });
+  const output = outputOf(command, link.node, result);
+  const end = adHocEnd(result, output.end);
+  onOutput?.({ ...output, end: end.message });
+  return end;
 };
 
 /**
@@ -49,8 +89,10 @@ export const sendCommands = async (
   options: RunnerOptions,
   plan: Plan,
   link: Link,
-  { signal, input, onCommand }: SendOptions,
+  sending: SendOptions,
 ): Promise<Sent | ActionEnd> => {
+  if (isAdHoc(plan.own)) return sendAdHoc(plan.own, plan.commands[0] ?? [], link, sending);
+  const { signal, input, onCommand } = sending;
   const timeoutMs = plan.own ? ownWaitMs(plan.own) : commandTimeoutMs(options, plan);
   let sentSoFar = 'nothing was sent';
   for (const [index, command] of plan.commands.entries()) {

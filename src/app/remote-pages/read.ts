@@ -1,21 +1,20 @@
 /** Reads the lines of a page from the nodes, as the ssh account. A new page needs a kind, a reader here, and a key. */
 
 import PQueue from 'p-queue';
-import { type OwnCommand, ownCommandWords, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
+import { captureLimits, outputOf } from '../../act/run/command-output.ts';
+import { type CommandOutput, type OwnCommand, ownCommandWords } from '../../model/actions/own-command.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf, isLinkUp } from '../../model/lookup.ts';
 import type { ReadLine, RemotePageKind, RemotePageRequest } from '../../model/remote-page.ts';
-import { plural } from '../../model/text/durations.ts';
-import { allNodes, listNodes, nodeRanges } from '../../model/text/name-lists.ts';
-import { redact } from '../../model/text/redact.ts';
-import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { catCommand, readText, statusCommand } from '../../observe/systemd/read-file.ts';
 import { shellOn } from '../../observe/systemd/shell.ts';
 import { note, patchLines, readDifferences } from './differences.ts';
+import { groupedOutput, redactedLines } from './output.ts';
 
 type Reader = (
   request: RemotePageRequest,
@@ -24,12 +23,6 @@ type Reader = (
 ) => Promise<readonly ReadLine[]>;
 
 const LINE_CHARS = 2000;
-
-/** Texts are redacted only for display, after they were compared: nodes that differ in a password are not identical. */
-const redactedLines = (text: string, lineChars: number): readonly string[] =>
-  redact(text.trimEnd(), text.length)
-    .split('\n')
-    .map((line) => sanitiseBlock(line, lineChars));
 
 /** Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. */
 const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
@@ -101,53 +94,19 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
 };
 
 const NODES_AT_ONCE = 32;
-const MAX_KIB = 64;
-const OUTPUT_CHARS = 400;
-/** Shared by the groups, so that a long output does not push the others off the page. */
-const LINES = 450;
 
-type Answer = { readonly end: string; readonly text: string };
+const runOn = async (command: OwnCommand, node: NodeName, link: Link | undefined): Promise<CommandOutput> =>
+  link === undefined
+    ? { node, end: 'no ssh connection', text: '' }
+    : outputOf(command, node, await lowPriority(link).run(ownCommandWords(command), captureLimits(command)));
 
-const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => {
-  if (link === undefined) return { end: 'no ssh connection', text: '' };
-  const maxBytes = MAX_KIB * 1024;
-  const ran = await lowPriority(link).run(ownCommandWords(own), {
-    timeoutMs: ownWaitMs(own),
-    maxBytes,
-    endsWhenFull: true,
-  });
-  const clean = (text: string): string => sanitiseBlock(text, maxBytes).trimEnd();
-  if (!ran.ok) return { end: ran.failure.detail, text: clean(ran.printed ?? '') };
-  const text = [clean(ran.stdout), clean(ran.stderr)].filter(Boolean).join('\n');
-  if (ran.truncated) return { end: `ended after ${MAX_KIB} KiB of output`, text };
-  return { end: ownExitText(own, ran.exitCode, ran.durationMs), text };
-};
-
-/** Runs a read-only command that the operator has configured. Nodes with the same output and exit are shown once. */
+/** Runs a read-only command that the operator has configured. */
 const readOutput: Reader = async ({ run }, cluster, linkTo) => {
   if (run === undefined) return [];
-  const answers = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
-    run.nodes.map((node) => async () => ({
-      node,
-      ...(await ask(run.own, isLinkUp(cluster, node) ? linkTo(node) : undefined)),
-    })),
+  const outputs = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
+    run.nodes.map((node) => () => runOn(run.own, node, isLinkUp(cluster, node) ? linkTo(node) : undefined)),
   );
-  const groups = [...Map.groupBy(answers, ({ end, text }) => `${end}\n${text}`).values()];
-  const linesPerGroup = Math.max(1, Math.floor(LINES / groups.length) - 2);
-  const linesOf = (group: typeof answers): readonly ReadLine[] => {
-    const { end = '', text = '' } = group[0] ?? {};
-    const lines = text === '' ? [] : redactedLines(text, OUTPUT_CHARS);
-    const more = lines.length - linesPerGroup;
-    return [
-      { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${end}`, as: 'heading' },
-      ...lines.slice(0, linesPerGroup).map((line) => ({ text: line })),
-      ...(more > 0 ? [note(`${plural(more, 'more line')} left out.`)] : []),
-    ];
-  };
-  return [
-    note(remoteCommand(run.own.run)),
-    ...groups.toSorted((one, other) => other.length - one.length).flatMap(linesOf),
-  ];
+  return [note(remoteCommand(run.own.run)), ...groupedOutput(outputs)];
 };
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {

@@ -45,6 +45,8 @@ export class ScriptRun {
   #reply(shell: Shell, words: readonly string[]): Reply {
     // flock needs no lock here: its command ends before any other begins.
     if (words[0] === 'flock') return this.#reply(shell, words.slice(words[1] === '-w' ? 4 : 2));
+    // `timeout -k 2 SECONDS COMMAND` wraps the operator's commands. Its limit is not simulated.
+    if (words[0] === 'timeout' && words[1] === '-k') return this.#reply(shell, words.slice(4));
     const [name, flag, script, , ...args] = words;
     if (name !== 'sh' || flag !== '-c' || script === undefined) return runCommand(shell, words);
     const inner = new ScriptRun(writtenOut(script, args), this.#shell);

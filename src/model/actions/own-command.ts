@@ -1,6 +1,7 @@
 /** Builds the command line of a user-defined command ("own command"), and describes how it ended. */
 import type { OwnCommand } from '../action.ts';
 import { formatAge } from '../text/durations.ts';
+import { sanitiseMessage } from '../text/sanitise.ts';
 
 export type { OwnCommand };
 
@@ -28,6 +29,30 @@ export const ownExitText = ({ timeoutMs }: OwnCommand, exitCode: number, tookMs:
 
 /** How long to wait for the command's result, ms. The timeout on the node expires first. */
 export const ownWaitMs = ({ timeoutMs }: OwnCommand): number => timeoutMs + 2 * KILL_AFTER_S * 1000;
+
+/** A command whose output is shown is ended after this much of it. */
+export const OUTPUT_MAX_KIB = 64;
+
+/** How a command ended on one node, and what it printed. The text is sanitised, but may hold secrets. */
+export type CommandOutput = { readonly node: string; readonly end: string; readonly text: string };
+
+const AD_HOC_TIMEOUT_MS = 30_000;
+const AD_HOC_NAME_CHARS = 32;
+
+/** Returns the command for a typed line. The line is one argument of `sh`, so the login shell does not interpret it. */
+export const adHocCommand = (line: string): OwnCommand => ({
+  name: `\`${sanitiseMessage(line, AD_HOC_NAME_CHARS)}\``,
+  services: [],
+  run: ['sh', '-c', line],
+  changes: true,
+  oneNode: false,
+  reboots: false,
+  timeoutMs: AD_HOC_TIMEOUT_MS,
+  adHocLine: line,
+});
+
+export const isAdHoc = (own: OwnCommand | undefined): own is OwnCommand & { readonly adHocLine: string } =>
+  own?.adHocLine !== undefined;
 
 /**
  * The built-in reboot. It is planned like a user-defined command, but is sent through sudo like any systemctl command.

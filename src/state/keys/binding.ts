@@ -7,6 +7,7 @@ import type { Chord } from './chords.ts';
 export const INPUT_SCOPES = [
   'filter',
   'palette',
+  'command-line',
   'logs-search',
   'confirm',
   'confirm-typed',

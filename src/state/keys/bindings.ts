@@ -75,8 +75,9 @@ const SCOPES = {
 
 /** The scopes that are active now, nearest first. An open input or dialog hides the view beneath it. */
 export const liveScopes = (state: AppState): readonly Scope[] => {
-  const { dialog, filter, palette } = state.ui;
+  const { dialog, filter, palette, commandLine } = state.ui;
   if (dialog !== undefined) return [SCOPES[awaitedInput(dialog)]];
+  if (commandLine !== undefined) return ['command-line'];
   if (palette !== undefined) return ['palette'];
   if (state.logs?.search.typing === true && topFrame(state.ui).view === 'logs') return ['logs-search'];
   return filter.editing ? ['filter'] : [topFrame(state.ui).view, 'view'];

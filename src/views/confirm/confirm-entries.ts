@@ -15,13 +15,15 @@ import { skippedText, startLimitWarning, startWarning } from '../../diagnose/ste
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
+import { isAdHoc, OUTPUT_MAX_KIB, type OwnCommand } from '../../model/actions/own-command.ts';
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/name-lists.ts';
+import type { RolloutPlan } from '../../model/rollout.ts';
+import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
+import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName, unitsOf } from '../../model/topology/service-units.ts';
 import { hitStartLimit } from '../../model/unit.ts';
@@ -30,7 +32,7 @@ import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-words.ts';
 import { alongEntries } from './confirm-along.ts';
 import { commandEntries, type Detail, type Entry, listed, plainWhen } from './entry.ts';
-import { orderEntries, paceEntries } from './rollout-entries.ts';
+import { leftOutEntries, orderEntries, paceEntries } from './rollout-entries.ts';
 
 type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'update'>;
 
@@ -219,9 +221,27 @@ export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readon
   ...listed('changed', untriedTexts(plans, cluster), 'degraded'),
 ];
 
+const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
+  listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
+
+/** Nothing can be forecast for an ad hoc command, so these entries say only where and how it runs. */
+const adHocEntries = (plan: RolloutPlan, command: OwnCommand, detail: Detail): readonly Entry[] => {
+  const plans = plan.steps.map((step) => step.plan);
+  const nodes = nodeRanges(plans.map(({ target }) => target.node));
+  const limits = `${formatAge(command.timeoutMs)} or ${OUTPUT_MAX_KIB} KiB of output`;
+  return [
+    ...hazardEntries(plans),
+    ...plainWhen('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
+    ...leftOutEntries(plan),
+    ...plainWhen('limits', `The command is ended after ${limits}.`),
+    ...(detail === 'full' ? commandEntries(plan, detail) : plainWhen('runs', command.adHocLine, 'strong')),
+  ];
+};
+
 /** Returns the entries, the most important first, and the commands last. */
 export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const { plan, chosen, recent = [] } = dialog;
+  if (isAdHoc(plan.own)) return [...mayRunEntries(dialog), ...adHocEntries(plan, plan.own, detail)];
   const { cluster, facts } = state;
   const isBrief = detail === 'brief';
   const plans = plan.steps.map((step) => step.plan);
@@ -231,7 +251,7 @@ export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): 
     ...mayRunEntries(dialog),
     ...plainWhen('retry', retryWarning(cluster, plans), 'flag'),
     ...(!single || verbs[single.verb].interrupts ? usersEntries(plan, cluster) : []),
-    ...listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag'),
+    ...hazardEntries(plans),
     ...listed('not proved', unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')), 'flag'),
     ...quorumEntries(plan.quorum, cluster),
     ...(single ? unitsEntry(single, state) : []),

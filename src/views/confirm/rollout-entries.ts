@@ -62,15 +62,19 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   ];
 };
 
+export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
+  const texts = [...Map.groupBy(leftOut, ({ why }) => why)].map(
+    ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
+  );
+  return listed('skips', texts, 'degraded');
+};
+
 /** Lists the steps in their order, and the targets that are left out. */
 export const orderEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
   const isFix = plan.verb === 'fix';
-  const leftOut = [...Map.groupBy(plan.leftOut, ({ why }) => why)].map(
-    ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
-  );
   return [
     ...listed('order', isFix ? stageTexts(plan, cluster.topology) : [orderText(plan)], 'plain'),
-    ...listed('skips', leftOut, 'degraded'),
+    ...leftOutEntries(plan),
     ...(isFix ? fixEntries(plan, cluster, detail) : []),
   ];
 };

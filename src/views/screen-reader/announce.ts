@@ -11,6 +11,7 @@ import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 import { configStatusText } from '../config-words.ts';
+import { commandInputTitle } from '../confirm/command-input.tsx';
 import { interruptedSentence, typedText } from '../frame/footer-words.ts';
 import { WORST_FIRST } from '../verdict-words.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
@@ -120,7 +121,7 @@ const logChanges = (before: AppState, after: AppState): readonly string[] => {
 /** The text of the open input; undefined if none is open. */
 const typedIn = (state: AppState): string | undefined => {
   const { dialog } = state.ui;
-  if (dialog === undefined) return typedText(state);
+  if (dialog === undefined) return state.ui.commandLine?.text ?? typedText(state);
   if (dialog.why?.given === false) return dialog.why.text;
   return dialog.kind !== 'confirm' || dialog.plan.typed === undefined ? undefined : dialog.typed;
 };
@@ -136,17 +137,19 @@ const isSameView = (before: AppState, after: AppState): boolean => {
 
 /** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
 const screenChanges = (before: AppState, after: AppState): readonly string[] => {
-  const { dialog, palette, filter, helpInFull, treeMode } = after.ui;
+  const { dialog, palette, commandLine, filter, helpInFull, treeMode } = after.ui;
   const was = before.ui;
   if (dialog !== undefined)
     return isNewConfirmation(dialog, was.dialog) ? sayDialog(after, dialog) : sayYesKey(before, after);
+  if (commandLine !== undefined)
+    return was.commandLine ? [] : [`${commandInputTitle(commandLine)}: type it.`];
   if (palette !== undefined) {
     if (was.palette === undefined) return [`Palette: type what to look for. ${sayPalette(after)}`];
     return was.palette === palette
       ? []
       : [`${palette.text === was.palette.text ? '' : `${palette.text}: `}${sayPalette(after)}`];
   }
-  const closed = was.dialog === undefined && was.palette === undefined ? [] : ['Closed.'];
+  const closed = (was.dialog ?? was.palette ?? was.commandLine) === undefined ? [] : ['Closed.'];
   if (!isSameView(before, after) || helpInFull !== was.helpInFull) return sayView(after);
   const isRearranged = filter.editing !== was.filter.editing || treeMode !== was.treeMode;
   if (isRearranged && !filter.editing) return sayView(after);

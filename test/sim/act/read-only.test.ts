@@ -69,6 +69,8 @@ const WAY: Readonly<Record<Exclude<Scope, `confirm${string}`>, readonly Command[
   help: ['help'],
   filter: ['filter'],
   palette: ['palette'],
+  // No key opens this input in read-only mode, so its command is sent directly.
+  'command-line': ['run-command'],
 };
 
 type Verb = (typeof VERBS)[number];
@@ -88,7 +90,7 @@ const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
 };
 
 /** Scopes with a text input. It takes letters, so they trigger no command. */
-const INPUTS: readonly Scope[] = ['filter', 'palette', 'logs-search'];
+const INPUTS: readonly Scope[] = ['filter', 'palette', 'command-line', 'logs-search'];
 
 /** Returns to the home view with nothing open. */
 const goHome = ({ store }: App): void => {

@@ -5,6 +5,7 @@ import { REBOOT } from '../../../model/actions/own-command.ts';
 import type { Verb } from '../../../model/actions/verbs.ts';
 import { refOf } from '../../../model/resource-ref.ts';
 import type { PlanRequest } from '../../../model/rollout.ts';
+import { newCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import { withDialog } from '../../dialog.ts';
 import { MAIN_VIEWS } from '../../main-views.ts';
 import { maintenanceDialog } from '../../maintenance.ts';
@@ -143,6 +144,16 @@ export const SELDOM_KEYS = [
     help: 'Open a shell on this node; exit returns here. Asks first.',
     risk: true,
     ...acting(shellDialog, withDialog),
+  },
+  {
+    chords: ['!'],
+    command: 'run-command',
+    scopes: [...LISTS, 'detail'],
+    title: 'run a command',
+    help: 'Type a shell command, run it on the marked nodes or on those of the selected row, and group equal output. Asks first.',
+    risk: true,
+    footer: ({ ui }) => ui.marks.size > 0,
+    ...acting(newCommandLine, withCommandLine),
   },
   {
     chords: ['m'],

@@ -1,5 +1,6 @@
 /** The keys of confirmations, of the palette and of text inputs. They are the same on every console. */
 
+import { planAdHoc, typedCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import {
   acknowledgeChange,
   confirm,
@@ -177,6 +178,25 @@ export const PALETTE_KEYS = [
 export const TYPING_KEYS = [
   {
     chords: ['enter'],
+    command: 'command-line-submit',
+    scopes: ['command-line'],
+    title: 'continue',
+    help: 'Continue to the confirmation of the typed command.',
+    risk: true,
+    footer: true,
+    ...acting(typedCommandLine, planAdHoc),
+  },
+  {
+    chords: ['esc'],
+    command: 'command-line-close',
+    scopes: ['command-line'],
+    title: 'cancel',
+    help: 'Discard the typed command.',
+    footer: true,
+    run: withCommandLine,
+  },
+  {
+    chords: ['enter'],
     command: 'text-keep',
     scopes: ['filter'],
     title: 'keep',
@@ -196,7 +216,7 @@ export const TYPING_KEYS = [
   {
     chords: ['backspace', 'delete'],
     command: 'text-erase',
-    scopes: ['filter', 'palette', 'logs-search', 'confirm-typed', 'confirm-reason'],
+    scopes: ['filter', 'palette', 'command-line', 'logs-search', 'confirm-typed', 'confirm-reason'],
     title: 'erase',
     help: 'Erase the last character.',
     run: (state) => editText(state, (text) => [...text].slice(0, -1).join('')),
@@ -204,7 +224,7 @@ export const TYPING_KEYS = [
   {
     chords: ['ctrl-u'],
     command: 'text-clear',
-    scopes: ['filter', 'palette', 'logs-search', 'confirm-typed', 'confirm-reason'],
+    scopes: ['filter', 'palette', 'command-line', 'logs-search', 'confirm-typed', 'confirm-reason'],
     title: 'erase all',
     help: 'Erase the whole input.',
     run: (state) => editText(state, () => ''),

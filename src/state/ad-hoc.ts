@@ -1,0 +1,50 @@
+/** Handles an ad hoc command: the input of its command line, the request for its plan, and its output page. */
+
+import { adHocCommand, type OwnCommand } from '../model/actions/own-command.ts';
+import type { RemotePageRequest } from '../model/remote-page.ts';
+import type { EffectOf } from './effects.ts';
+import { type Outcome, withEffect, withUi } from './outcome.ts';
+import { ownTargets, ownText, runOwn } from './own-commands.ts';
+import { withRemotePage } from './remote-page.ts';
+import { markableIds } from './resolve-target.ts';
+import type { AppState, CommandLine } from './state.ts';
+
+/** A longer line is refused instead of cut, because a part of a command may do something else. */
+const LINE_MAX = 1000;
+const WHOLE_NODES = { services: [], oneNode: false };
+
+/** Returns an empty input for the marked nodes or those of the selected row, or why there are none. */
+export const newCommandLine = (state: AppState): CommandLine | string => {
+  const direct = ownTargets(state, WHOLE_NODES);
+  // The row of a level stands for the instances that it would mark.
+  const targets =
+    direct.length > 0
+      ? direct
+      : ownTargets(withUi(state, { marks: new Set(markableIds(state)) }), WHOLE_NODES);
+  return targets.length === 0 ? 'select a node or a service first' : { text: '', targets };
+};
+
+/** Opens the input, or closes it if `commandLine` is undefined. */
+export const withCommandLine = (state: AppState, commandLine?: CommandLine): AppState =>
+  withUi(state, { commandLine, notice: undefined });
+
+/** Returns the open input, or why its text cannot run. */
+export const typedCommandLine = ({ ui: { commandLine } }: AppState): CommandLine | string => {
+  if (commandLine === undefined || commandLine.text.trim() === '') return 'Type a command first.';
+  return commandLine.text.length > LINE_MAX
+    ? `A command may have at most ${LINE_MAX} characters.`
+    : commandLine;
+};
+
+export const planAdHoc = (state: AppState, { text, targets }: CommandLine): Outcome =>
+  runOwn(withCommandLine(state), adHocCommand(text), targets);
+
+/** Runs the confirmed plan, and opens its output page. The marks stay, because another command often follows. */
+export const runAdHoc = (state: AppState, command: OwnCommand, run: EffectOf<'run-plan'>): Outcome => {
+  const outputPage: RemotePageRequest = {
+    kind: 'output',
+    service: ownText(command, run.plan.targets),
+    node: undefined,
+  };
+  return withEffect(withRemotePage(state, outputPage), { ...run, outputPage });
+};
