@@ -1,16 +1,19 @@
 /**
  * Detects file systems that accept no more writes, because they are full, out of inodes or read-only. Such a disk
  * explains the services that still run on it, and their dependents. A unit that has failed on it is a separate cause.
+ * A file system that is only nearly full is a warning.
  */
 
 import type { ClusterHealth, NodeState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { groupsOf } from '../../model/pick.ts';
-import { runsOnFaultyDisk, takesNoWrites } from '../health/host-faults.ts';
+import { listNames } from '../../model/text/name-lists.ts';
+import { nearlyFullDisks, runsOnFaultyDisk, takesNoWrites } from '../health/host-faults.ts';
 import { reasonText } from '../reasons/text.ts';
 import { diskObstacle } from '../steps/obstacles.ts';
 import type { Detection, Detector } from './detector.ts';
+import { singleDetector } from './detector.ts';
 
 /** A disk that is shared by more services than this is reported as a fault of the node. */
 const NAMED_SERVICES_MAX = 2;
@@ -67,3 +70,33 @@ export const disk: Detector = {
     });
   },
 };
+
+/** The nearly full mounts of a node, without those that are already reported as accepting no writes. */
+const nearlyFullOn = ({ name: node, reachable, hostFaults }: NodeState, { facts, atMs }: ClusterHealth) =>
+  (reachable ? nearlyFullDisks(facts.hosts.get(node), atMs) : [])
+    .map(({ mounts: [mount = '/'] }) => ({ node, mount }))
+    .filter(({ mount }) => !hostFaults.some((fault) => takesNoWrites(fault) && fault.mount === mount));
+
+export const nearlyFullDisk: Detector = singleDetector(
+  {
+    kind: 'nearly-full',
+    title: 'Disk nearly full',
+    condition: 'A writable file system, which may be a tmpfs, has at most 10 % and at most 1 GiB free.',
+  },
+  'warning',
+  (cluster) => {
+    const disks = [...cluster.nodes.values()].flatMap((node) => nearlyFullOn(node, cluster));
+    const [first, ...others] = groupsOf(disks, ({ mount }) => mount);
+    if (first === undefined) return undefined;
+    const [{ mount }] = first;
+    const places = others.flat().map((other) => `${other.mount} on ${other.node}`);
+    const more = places.length === 0 ? '' : ` Also nearly full: ${listNames(places)}.`;
+    return {
+      subjects: first.map(({ node }) => nodeSubject(node)),
+      why: `${mount} is nearly full`,
+      summary: ({ place }) => `${mount} is nearly full on ${place}.${more}`,
+      impact: 'Writes there fail when no space is left.',
+      advice: ({ nodes }) => `free space in ${mount} on ${nodes}`,
+    };
+  },
+);

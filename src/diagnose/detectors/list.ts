@@ -5,7 +5,7 @@ import { backendServers } from './backends.ts';
 import { certificate } from './certificate.ts';
 import type { Description, Detector } from './detector.ts';
 import { DIAGNOSTIC_DETECTORS } from './diagnosed.ts';
-import { disk } from './disk.ts';
+import { disk, nearlyFullDisk } from './disk.ts';
 import { failedStep, lateStep, leftBehind } from './first-boot.ts';
 import { GROUP_DETECTORS } from './groups.ts';
 import { INSIDE_DETECTORS } from './inside.ts';
@@ -54,6 +54,7 @@ export const DETECTORS: readonly Detector[] = [
   backendServers,
   logErrors,
   ...WARNING_DETECTORS,
+  nearlyFullDisk,
   ...NOTICE_DETECTORS,
 ];
 

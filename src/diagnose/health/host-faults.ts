@@ -27,6 +27,9 @@ const HOUR_MS = 3_600_000;
 /** A file system counts as full below the smaller of these two limits, where btrfs starts to refuse larger writes. */
 const FULL_SHARE = 1 / 50;
 const FULL_KIB = 16 * 1024;
+/** A file system is nearly full below the smaller of these two limits. A tenth of a large disk may last for months. */
+const NEARLY_FULL_SHARE = 1 / 10;
+const NEARLY_FULL_KIB = 1024 * 1024;
 /** A clock offset of this size or more disturbs certificates, leases and the order of log lines, ms. */
 const CLOCK_LIMIT_MS = 5000;
 type HostAnswers = Pick<HostHistory, 'now' | 'before' | 'between'>;
@@ -138,6 +141,15 @@ export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
 
 /** Kernel file systems, removable media, and mounts that belong to one login or container. */
 const IGNORED_MOUNTS = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
+
+/** The writable file systems with little space left, including those in memory. */
+export const nearlyFullDisks = (history: HostAnswers | undefined, nowMs: number): readonly FileSystem[] =>
+  (history !== undefined && isFresh(history, nowMs) ? history.now.fileSystems : []).filter(
+    ({ mounts: [mount = '/'], isReadOnly, freeKib, sizeKib }) =>
+      !isReadOnly &&
+      freeKib <= Math.min(NEARLY_FULL_KIB, sizeKib * NEARLY_FULL_SHARE) &&
+      (mount === '/dev/shm' || !IGNORED_MOUNTS.test(mount)),
+  );
 
 /** The faults of the file systems that hold these services' data, then any others that are full or read-only. */
 export const diskFaultsOf = (

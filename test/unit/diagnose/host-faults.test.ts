@@ -274,3 +274,33 @@ describe('the clock of a node', () => {
     expect(wrong(...offsets)).toEqual(faults);
   });
 });
+
+describe('a nearly full file system', () => {
+  const clusterWith = (more: Partial<FileSystem>) => {
+    const world = rounds(worldOf(3), 3);
+    const tmpfs = { mounts: ['/tmp'], sizeKib: 100_000, freeKib: 5000, ...more };
+    return judged(
+      seen(world, [{ kind: 'host', node: 'node02', host: { ...facts(root, tmpfs), atMs: world.nowMs } }]),
+    );
+  };
+
+  it.each(['/tmp', '/run', '/dev/shm', '/var/lib/iam'])('is a warning, and no outage: %s', (mount) => {
+    const { headline, causes, counts } = clusterWith({ mounts: [mount] });
+    expect(headline).toMatchObject({
+      verdict: 'degraded',
+      sentence: `${mount} is nearly full on node02.`,
+      remedy: `free space in ${mount} on node02`,
+    });
+    expect([causes, counts.degraded]).toEqual([[], 0]);
+  });
+
+  it.each<[string, Partial<FileSystem>]>([
+    ['has more than a tenth free', { freeKib: 10_001 }],
+    ['has gigabytes free', { sizeKib: 1e9, freeKib: 5e7 }],
+    ['is read-only', { isReadOnly: true, isChosen: true }],
+    ['belongs to a login', { mounts: ['/run/user/1000'] }],
+    ['is already reported as full', { freeKib: 0 }],
+  ])('is not reported if it %s', (_, more) => {
+    expect(clusterWith(more).findings.map(({ kind }) => kind)).not.toContain('nearly-full');
+  });
+});
