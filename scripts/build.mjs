@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { shippedSoftware } from '../src/config/topology/known.ts';
+import { webSiteFiles } from '../src/demo/web-site.ts';
 import { awkPrograms } from '../src/observe/files/awk-programs.ts';
 import { knownLogs } from '../src/observe/files/log-formats.ts';
 import { requireStandIns, standIn } from './fast-ink/index.mjs';
@@ -24,6 +25,7 @@ const shipped = {
   PLASMATOP_TOPOLOGY: asJson(builtinTopology()),
   PLASMATOP_ACCESS_LOGS: asJson(knownLogs()),
   PLASMATOP_AWK: asJson(awkPrograms()),
+  PLASMATOP_WEB_SITE: asJson(webSiteFiles()),
 };
 
 /** A plugin that replaces every module whose id matches `name` with `contents`. */

@@ -343,6 +343,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   keys: config.ui.keys,
   ...(config.commands && { commands: config.commands }),
   banner: config.ui.banner,
+  ...(config.hint !== undefined && { hint: config.hint }),
   ...(config.isFleet ? { isFleet: true } : {}),
   ...unrecordedBecause(config),
 });

@@ -9,10 +9,18 @@ import { untilAborted } from './live.ts';
 import { readConfig } from './load-config.ts';
 import { trustWritten } from './trust.ts';
 
+const WEB_SITE = {
+  name: 'web-site',
+  description: 'a recording of real hosts, on which a database lock makes requests fail',
+} as const;
+const ALL_SCENARIOS = [...scenarios, WEB_SITE];
+/** A recording has no cluster to which these flags could apply. */
+const SIMULATION_FLAGS = ['nodes', 'headless', 'config-out'] as const;
+
 const scenarioName = choice(
   'NAME',
   'a scenario',
-  scenarios.map(({ name }) => name),
+  ALL_SCENARIOS.map(({ name }) => name),
 );
 
 /** Copies the demo's configuration. It overwrites only a file that an earlier demo wrote. */
@@ -40,7 +48,7 @@ export const command = defineCommand({
     'config-out': { type: file, help: 'also write the configuration to FILE' },
   },
   without: ['config', 'topology'],
-  sections: [{ title: 'Scenarios', rows: scenarios.map(({ name, description }) => [name, description]) }],
+  sections: [{ title: 'Scenarios', rows: ALL_SCENARIOS.map(({ name, description }) => [name, description]) }],
   examples: [
     ['plasmatop demo', 'three healthy nodes'],
     ['plasmatop demo --scenario first-boot --speed 2', 'a first boot, at double speed'],
@@ -49,6 +57,11 @@ export const command = defineCommand({
   run: async (context) => {
     const { stdout, clock, random, stopped, cwd } = context;
     const { nodes = 3, scenario = 'steady', speed = 1, ...flags } = context.flags;
+    if (scenario === WEB_SITE.name) {
+      const flag = SIMULATION_FLAGS.find((name) => context.flags[name]);
+      if (flag !== undefined) throw refusal(`${scenario} is a recording`, `Leave out --${flag}`);
+      return (await import('./replay/web-site.ts')).replayWebSite({ ...context, flags }, speed);
+    }
     const minNodes = scenarioNamed(scenario)?.minNodes ?? 1;
     if (nodes < minNodes) throw refusal(`${scenario} needs ${minNodes} nodes`, `Add --nodes ${minNodes}`);
     const { startDemo } = await import('../demo/start.ts');
@@ -74,7 +87,7 @@ export const command = defineCommand({
         return exitCode.ok;
       }
       const watching = { ...context, flags: { ...flags, config: cluster.configFile } };
-      const config = readConfig(watching);
+      const config = { ...readConfig(watching), hint: cluster.world.scenario.hint };
       const { runConsole } = await import('./console/console.ts');
       // The recordings go into the demo's temporary directory, so that they are removed with it.
       const directory = join(dirname(cluster.configFile), 'recordings');

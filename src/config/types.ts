@@ -75,4 +75,6 @@ export type Config = {
   readonly audit: Block<'audit', 'file', { file: string }>;
   /** The operator's own commands. Their keys are in `ui.keys`. */
   readonly commands?: readonly OwnCommand[];
+  /** Set only by the demo: what to try in its scenario. */
+  readonly hint?: string;
 };

@@ -183,6 +183,8 @@ export type Mode = {
   readonly commands?: readonly OwnCommand[];
   /** Names the environment in a label that is always visible: "PRODUCTION". */
   readonly banner?: string;
+  /** Says what to try in a demo. It is shown below the view until the first action. */
+  readonly hint?: string;
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
   /** Why there is no past to look at: "recording is off: …". */

@@ -35,14 +35,18 @@ it('gives up the story of a boot for a node that loses its power', async () => {
 });
 
 it('keeps its next step in a crash loop, and tells the fix in one sentence', async () => {
-  const simulation = await openSimulated({ ...SMALL, scenario: 'quorum-loss' });
+  const simulation = await openSimulated({
+    ...SMALL,
+    scenario: 'quorum-loss',
+    change: { restartSecMs: undefined },
+  });
   const { screen } = simulation;
-  await screen.until(patternWith('su')`${LOST_QUORUM}.*node02, node03.*backup is running`);
+  await screen.until(patternWith('su')`${LOST_QUORUM}.*node02, node03.*cannot lock`);
   const loop = await watchHeader(simulation, { seconds: 32 });
   expect([...new Set(loop.firstSteps.map((step) => step.replace(/ \(about.*/u, '')))]).toEqual([
     restartStep('chainfire', 'node02'),
   ]);
-  expect(loop.texts.filter((text) => !/node02, node03.*backup is running/su.test(text))).toEqual([]);
+  expect(loop.texts.filter((text) => !/node02, node03.*cannot lock/su.test(text))).toEqual([]);
   await screen.press('F');
   await sayYes(screen);
   const fix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });

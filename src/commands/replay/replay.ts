@@ -33,6 +33,44 @@ const loadOwn = (context: CommandContext): Config => {
   return loaded.config;
 };
 
+type Playback = {
+  readonly path: string;
+  readonly speed: number;
+  /** The playback begins this long after the start of the recording. */
+  readonly skipMs?: number;
+};
+
+/** Shows a recording until the operator quits, and returns the exit code. Throws a `Refusal` if it cannot be read. */
+export const replay = async (
+  own: Config,
+  context: CommandContext,
+  { path, speed, skipMs }: Playback,
+): Promise<number> => {
+  const { clock } = context;
+  const { openRecording } = await import('../../history/recording/reader.ts');
+  const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
+    const remedy = 'An open console records automatically; for another recording, name a file or directory';
+    throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
+  });
+  const first =
+    skipMs === undefined
+      ? (await recording.moments().next()).value
+      : await recording.at(recording.fromMs + skipMs);
+  if (first === undefined) {
+    const reason = recording.problems[0] ?? 'the recording is empty';
+    throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
+  }
+  const [{ runConsole }, { createPlayer }] = await Promise.all([
+    import('../console/console.ts'),
+    import('./player.ts'),
+  ]);
+  return runConsole(configOf(own, first), 'past', context, ({ store }) => {
+    const player = createPlayer({ open: async () => recording, store, clock, speed });
+    player.play(recording, first);
+    return { travel: player.onTravel, stop: player.stop };
+  });
+};
+
 export const command = defineCommand({
   words: { usage: '[FILE|DIRECTORY]', type: file },
   flags: {
@@ -45,28 +83,9 @@ export const command = defineCommand({
     ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
   ],
   run: async (context) => {
-    const { clock, cwd } = context;
     const { speed = 1 } = context.flags;
     const own = loadOwn(context);
-    const path = resolve(cwd, context.words[0] ?? own.record.directory);
-    const { openRecording } = await import('../../history/recording/reader.ts');
-    const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
-      const remedy = 'An open console records automatically; for another recording, name a file or directory';
-      throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
-    });
-    const { value: first } = await recording.moments().next();
-    if (first === undefined) {
-      const reason = recording.problems[0] ?? 'the recording is empty';
-      throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
-    }
-    const [{ runConsole }, { createPlayer }] = await Promise.all([
-      import('../console/console.ts'),
-      import('./player.ts'),
-    ]);
-    return runConsole(configOf(own, first), 'past', context, ({ store }) => {
-      const player = createPlayer({ open: async () => recording, store, clock, speed });
-      player.play(recording, first);
-      return { travel: player.onTravel, stop: player.stop };
-    });
+    const path = resolve(context.cwd, context.words[0] ?? own.record.directory);
+    return replay(own, context, { path, speed });
   },
 });

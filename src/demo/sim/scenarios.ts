@@ -53,6 +53,10 @@ export type Scenario = {
   /** World ms from the start of the demo. */
   readonly timeline: readonly { readonly atMs: number; readonly fault: Fault }[];
   readonly certificates: ReadonlyMap<NodeName, CertificateState>;
+  /** RestartSec of units, where it differs from the topology. */
+  readonly restartSecMs?: ReadonlyMap<UnitName, number>;
+  /** Says what to try, because the console opens on a healthy cluster. It must fit into 76 columns. */
+  readonly hint?: string;
   /** The service that logs the requests of clients. Without it, the cluster has no traffic. */
   readonly front?: Service | undefined;
   /** The only systemctl verbs that sudo allows the account on a node. A node that is not listed allows everything. */
@@ -84,19 +88,30 @@ type Plot = (cast: Cast) => Partial<Scenario>;
 
 const at = (atMs: number, fault: Fault) => ({ atMs, fault });
 
+const steady: Plot = () => ({
+  hint: 'Try: press r to restart a service, or ! to run "uname -r" on its nodes.',
+});
+
 /** On the last voter the first service takes 1.4 times as long to start as documented, so one service is always late. */
 const firstBoot: Plot = ({ voters, lastVoter: node, service: { unit } }) => ({
   begins: 'fresh',
   timeline: voters.length > 1 ? [at(0, { kind: 'slow-start', node, unit, factor: 1.4 })] : [],
 });
 
-/** The obstacle is temporary, but systemd has given up by the time it is gone. So a restart is the right cure. */
-const quorumLoss: Plot = ({ voters, service: { unit, dataDir = '/var/lib' } }) => {
-  const line = `FATAL cannot lock ${dataDir}: a backup is running`;
-  const crash = { kind: 'exits', unit, code: 3, afterMs: 300, line, kills: true } as const;
+/**
+ * The log says that the obstacle lasts two seconds. With the default RestartSec of 100 ms, systemd reaches its start limit
+ * before that, so the screen has the evidence that a restart is the right cure.
+ */
+const quorumLoss: Plot = ({ voters, service: { unit } }) => {
+  const line = 'FATAL cannot lock data during a snapshot, retry in 2 s';
+  const crash = { kind: 'exits', unit, code: 3, afterMs: 100, line, kills: true } as const;
   const failing = voters.slice(-Math.ceil(voters.length / 2));
   const heals = { by: 'restart', times: 1 } as const;
-  return { timeline: failing.map((node, index) => at(3000 + index * 2000, { ...crash, node, heals })) };
+  return {
+    hint: 'Try: when the header is red, press F to fix the cluster.',
+    restartSecMs: new Map([[unit, 100]]),
+    timeline: failing.map((node, index) => at(3000 + index * 2000, { ...crash, node, heals })),
+  };
 };
 
 const joinFailure: Plot = ({ topology, lastVoter: node }) => {
@@ -117,33 +132,48 @@ const slowAnswer: Plot = ({ topology, second: node, service }) => {
   const delayMs = Math.min(1300, Math.max(900, (checks[0]?.slowMs ?? 0) * 1.3));
   const edit = at(2000, { kind: 'file', node, path: `/etc/systemd/system/${unit}.d/limits.conf` });
   const fault = { kind: 'slow', node, service: name, delayMs, cpuQuota: 5, callers, sinceMs: 3000 } as const;
-  return { front, timeline: [edit, at(fault.sinceMs, fault)] };
+  return {
+    hint: 'Try: when requests slow down, press enter to see what they wait for.',
+    front,
+    timeline: [edit, at(fault.sinceMs, fault)],
+  };
 };
 
-const nodeLoss: Plot = ({ second }) => ({ timeline: [at(4000, { kind: 'vanish', node: second })] });
+const nodeLoss: Plot = ({ second }) => ({
+  hint: `Try: when ${second} has lost power, press 2 to see the nodes.`,
+  timeline: [at(4000, { kind: 'vanish', node: second })],
+});
 
 const certExpiry: Plot = ({ second, last }) => ({
   certificates: new Map<NodeName, CertificateState>().set(last, 'soon').set(second, 'expired'),
 });
 
 const splitBrain: Plot = ({ voters, service }) => ({
+  hint: 'Try: when the header is red, press enter to see which nodes lead.',
   timeline: [at(3000, { kind: 'split', service: service.name, apart: voters.slice(0, 1) })],
 });
 
-const noSudo: Plot = ({ second, last }) => ({
+const noSudo: Plot = ({ second, last, service }) => ({
+  hint: `Try: type ":restart ${service.name} ${second}". sudo does not allow it there.`,
   sudoers: new Map<NodeName, readonly string[]>().set(last, ['restart']).set(second, []),
   polkit: new Map<NodeName, Polkit>().set(last, 'asks').set(second, 'absent'),
 });
 
-const stuckRestart: Plot = ({ lastVoter: node, service: { unit } }) => {
+const stuckRestart: Plot = ({ lastVoter: node, service: { name, unit } }) => {
   const line = 'cannot open /var/lib/chainfire/raft.db: the log ends mid-entry';
   const crash = { kind: 'exits', node, unit, code: 3, afterMs: 400, line, kills: false } as const;
-  return { timeline: [at(0, { ...crash, heals: { by: 'restart', times: 2 } })] };
+  return {
+    hint: `Try: type ":restart ${name} ${node}". Only the second restart works.`,
+    timeline: [at(0, { ...crash, heals: { by: 'restart', times: 2 } })],
+  };
 };
 
 const missingFile: Plot = ({ second: node, service: { name, unit } }) => {
   const condition = `ConditionPathExists=/etc/${name}/config.toml`;
-  return { timeline: [at(0, { kind: 'unmet-condition', node, unit, condition })] };
+  return {
+    hint: `Try: type ":restart ${name} ${node}", and read the warning.`,
+    timeline: [at(0, { kind: 'unmet-condition', node, unit, condition })],
+  };
 };
 
 /** The service that clients call first. */
@@ -158,7 +188,11 @@ const failingRequests: Plot = ({ topology, second: node, service }) => {
     at(3000 + 2000 * turn, { kind: 'log', node, unit, line, during: 'bad-gateway' }),
   );
   const fault = { kind: 'bad-gateway', node, unit, path: '/api/v1/vms', sinceMs: 3000 } as const;
-  return { front, timeline: [at(fault.sinceMs, fault), ...errors] };
+  return {
+    hint: 'Try: when requests fail, press L to read the log, and r to restart.',
+    front,
+    timeline: [at(fault.sinceMs, fault), ...errors],
+  };
 };
 
 const scenario = <const Name extends string>(
@@ -174,7 +208,7 @@ const scenario = <const Name extends string>(
 });
 
 export const scenarios = [
-  scenario('steady', 1, () => ({}), 'everything is healthy and stays so'),
+  scenario('steady', 1, steady, 'everything is healthy and stays so'),
   scenario(
     'first-boot',
     1,
@@ -185,7 +219,7 @@ export const scenarios = [
     'quorum-loss',
     1,
     quorumLoss,
-    'chainfire crash-loops on a majority of nodes; a manual restart brings it back',
+    'systemd gives up on chainfire on a majority of nodes; a manual restart brings it back',
   ),
   scenario('node-loss', 2, nodeLoss, 'the second node loses power and no longer answers'),
   scenario(

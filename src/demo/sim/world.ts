@@ -315,7 +315,11 @@ export class World {
     node.power = 'up';
     const definitions = unitDefinitions(this.topology, new Set(node.services));
     node.manager = new Manager({
-      definitions: definitions.map((unit) => ({ ...unit, ...node.unitFiles.get(unit.name) })),
+      definitions: definitions.map((unit) => ({
+        ...unit,
+        restartSecMs: this.scenario.restartSecMs?.get(unit.name) ?? unit.restartSecMs,
+        ...node.unitFiles.get(unit.name),
+      })),
       program: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this),
       random: this.random,
       nowMs: () => this.nowMs,

@@ -101,11 +101,19 @@ const PresentLine = ({ verdict, sentence }: Present) => (
   </Rule>
 );
 
-/** Renders a plain rule if there is nothing to report. */
+/** The hint of a demo stands in the rule, so that it takes no row from the view. */
+const HintRule = () => {
+  const hint = useSelector(({ mode, rollouts, ui }) =>
+    rollouts.length === 0 && ui.dialog === undefined ? mode.hint : undefined,
+  );
+  return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
+};
+
+/** Renders only a rule if there is nothing to report. */
 export const StatusLines = () => {
   const [config, now] = [useSelector((state) => state.config), useSelector((state) => state.now)];
   const hasAction = useSelector(hasActionStatus);
-  if (config === undefined && now === undefined && !hasAction) return <Rule />;
+  if (config === undefined && now === undefined && !hasAction) return <HintRule />;
   return (
     <>
       {config !== undefined && <ConfigLine status={config} />}

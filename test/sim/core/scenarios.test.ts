@@ -87,7 +87,7 @@ test('quorum-loss: chainfire fails on two of three nodes, only its dependents de
   expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
   world.advance(9000);
   expect(world.endpoint('node02', 'chainfire').kind).toBe('closed');
-  expect(stateOf(world, 'node03', 'chainfire.service')).toBe('activating/auto-restart');
+  expect(stateOf(world, 'node03', 'chainfire.service')).toBe('failed/failed');
   expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({
     status: 'degraded',
     raft: 'candidate',
@@ -109,8 +109,8 @@ test('quorum-loss: chainfire fails on two of three nodes, only its dependents de
   expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
 });
 
-test('quorum-loss: restarts during the crash loop heal it, too', () => {
-  const world = worldOf('quorum-loss');
+test('quorum-loss: restarts during a slow crash loop heal it, too', () => {
+  const world = worldOf('quorum-loss', { change: { restartSecMs: undefined } });
   world.advance(8000);
   for (const node of ['node02', 'node03']) world.request(node, 'restart', 'chainfire.service');
   world.advance(120_000);

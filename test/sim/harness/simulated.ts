@@ -14,7 +14,12 @@ import { stringify } from 'yaml';
 import { runArgs } from '../../../src/commands/run-words.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { Runner } from '../../../src/demo/servers/runner.ts';
-import { buildScenario, type ScenarioName, withRoutine } from '../../../src/demo/sim/scenarios.ts';
+import {
+  buildScenario,
+  type Scenario,
+  type ScenarioName,
+  withRoutine,
+} from '../../../src/demo/sim/scenarios.ts';
 import { World } from '../../../src/demo/sim/world.ts';
 import type { NodeName } from '../../../src/model/inventory.ts';
 import type { Network } from '../../../src/observe/network.ts';
@@ -30,6 +35,8 @@ type Settings = Readonly<Record<string, unknown>>;
 export type ClusterOptions = {
   readonly nodes?: number;
   readonly scenario?: ScenarioName;
+  /** Replaces parts of the scenario. */
+  readonly change?: Partial<Scenario>;
   /** How much faster than the clock the world runs: a long story then needs fewer polls and frames. */
   readonly speed?: number;
   /** As in `plasmatop demo`: healthy services log, and files were edited earlier in the day. */
@@ -70,6 +77,7 @@ const output = (onText: (text: string) => void = () => {}) => {
 export const simulate = ({
   nodes = 3,
   scenario = 'steady',
+  change,
   speed = 1,
   hasRoutine,
   config = {},
@@ -78,7 +86,7 @@ export const simulate = ({
   const random = seededRandom();
   const topology = builtinTopology();
   const names = Array.from({ length: nodes }, (_, index) => `node${String(index + 1).padStart(2, '0')}`);
-  const story = buildScenario(scenario, topology, names);
+  const story = { ...buildScenario(scenario, topology, names), ...change };
   const world = new World({
     topology,
     nodes: names,

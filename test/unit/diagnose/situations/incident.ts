@@ -83,7 +83,8 @@ type Override = (target: CheckTarget, atMs: number, real: ProbeResult) => ProbeR
 /** Starts a cluster of `nodes` nodes that has been up and polled for a while, or that begins its first boot. A crashing
  * unit recovers after `healsAfter` restarts by hand. */
 export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', healsAfter = 99): Incident => {
-  const world = worldOf(scenario, { nodes, seed: 1 });
+  // The topology's RestartSec applies, so that a test can act in the middle of a crash loop.
+  const world = worldOf(scenario, { nodes, seed: 1, change: { restartSecMs: undefined } });
   const { topology } = world;
   const sample = sampleInventory(nodes);
   const placed = sample.nodes.map((node) => ({ ...node, services: world.node(node.name)?.services ?? [] }));

@@ -1,0 +1,27 @@
+/** Plays the demo's scenario `web-site`. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { webSiteFiles } from '../../demo/web-site.ts';
+import type { CommandContext } from '../command.ts';
+import { readConfig } from '../load-config.ts';
+import { replay } from './replay.ts';
+
+/** The first check fails after 63 s of the recording. */
+const SKIP_MS = 58_000;
+const HINT = 'A real recording. Try: when it fails, press enter for details, < to go back.';
+
+/** The files are unpacked into a temporary directory, with a configuration that replaces the operator's. */
+export const replayWebSite = async (context: CommandContext, speed: number): Promise<number> => {
+  const path = await mkdtemp(join(tmpdir(), 'plasmatop-demo-'));
+  try {
+    for (const [name, contents] of Object.entries(webSiteFiles()))
+      await writeFile(join(path, name), contents, 'base64');
+    const config = join(path, 'plasmatop.yaml');
+    await writeFile(config, 'cluster: demo\nnodes: [localhost]\n', { mode: 0o600 });
+    const playing = { ...context, flags: { ...context.flags, config } };
+    return await replay({ ...readConfig(playing), hint: HINT }, playing, { path, speed, skipMs: SKIP_MS });
+  } finally {
+    await rm(path, { recursive: true, force: true });
+  }
+};

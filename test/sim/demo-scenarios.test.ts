@@ -1,0 +1,30 @@
+/** Tests that the scenarios of the demo keep the promises of the README and of their hints. */
+import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
+import { HEALTHY, LOST_QUORUM } from '../helpers/screen-text.ts';
+import { plain, sayYes } from './act/helpers.ts';
+import { openSimulated } from './harness/simulated.ts';
+
+const SMALL = { columns: 80, rows: 24 };
+
+it('shows in quorum-loss that systemd has given up and that the obstacle was brief, and F fixes it', async () => {
+  const { screen, clock } = await openSimulated({ ...SMALL, scenario: 'quorum-loss' });
+  await screen.until(LOST_QUORUM);
+  await clock.advance(2000);
+  expect(plain(screen.text())).toContain('retry in 2 s');
+  expect(screen.text()).not.toContain('next try');
+  await screen.press('F');
+  await sayYes(screen);
+  await screen.until(HEALTHY, 180_000);
+});
+
+it.each([
+  ['no-sudo', /refused .*sudo/u],
+  ['stuck-restart', /Restart chainfire on node03/u],
+  ['missing-file', /ConditionPathExists/u],
+] as const)('has a hint in %s that leads to its confirmation', async (scenario, expected) => {
+  const { screen, world } = await openSimulated({ ...SMALL, scenario });
+  await screen.until(HEALTHY);
+  await screen.press(...palette(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
+  await screen.until(expected, 5000);
+});
