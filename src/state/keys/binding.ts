@@ -23,7 +23,7 @@ export type KeyRow<Name extends string = string> = {
   readonly chords: readonly Chord[];
   readonly command: Name;
   readonly scopes: readonly Scope[];
-  /** `move`: a navigation key, which the palette does not list. `tab`: a key that opens a view with a tab. */
+  /** `move`: a navigation key, which the palette lists only if it is unbound. `tab`: a key that opens a view with a tab. */
   readonly kind?: 'move' | 'tab';
   /** The short label in the footer. The palette searches this text, too. */
   readonly title: string;

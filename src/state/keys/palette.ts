@@ -79,11 +79,20 @@ const entryText = (state: AppState, binding: Binding): string => {
   return withRow(binding.command, titleOf(state, binding), objectOf(state, binding.command));
 };
 
-const keyEntries = (state: AppState): readonly PaletteEntry[] => {
+const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
+
+/** A navigation command is listed only if the operator has removed its keys, because nothing else reaches it then. */
+const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean =>
+  chords.length > 0 && !risk && (kind === 'move' || NAVIGATION.includes(command));
+
+const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
   const live = liveBindings(state);
   const verb = jobRequest(state) ? 'act' : rowVerb(state);
   const entries = live
-    .filter(({ kind, command }) => kind !== 'move' && (command === 'act' || command !== verb))
+    .filter((binding) => !repeatsNavigationKey(binding))
+    // The tabs are on the screen already, but a view can still be found by its name.
+    .filter(({ kind, chords }) => isSearching || kind !== 'tab' || chords.length === 0)
+    .filter(({ command }) => command === 'act' || command !== verb)
     // The `act` key is listed as the verb that it would run.
     .map((binding) =>
       binding.command === 'act' && verb !== 'act'
@@ -202,14 +211,15 @@ const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
 export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const { palette } = state.ui;
   if (palette === undefined) return [];
+  const isSearching = palette.text.trim() !== '';
   const withoutPalette = withUi(state, { palette: undefined });
-  const { on = [], off = [] } = Object.groupBy(keyEntries(withoutPalette), (one) =>
+  const { on = [], off = [] } = Object.groupBy(keyEntries(withoutPalette, isSearching), (one) =>
     one.available() === true ? 'on' : 'off',
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
   const local = [...on, ...placeEntries(withoutPalette), ...off];
   // Without a search text, the list would contain every command for every target.
-  const elsewhere = palette.text.trim() === '' ? [] : elsewhereEntries(withoutPalette);
+  const elsewhere = isSearching ? elsewhereEntries(withoutPalette) : [];
   const localIds = new Set(local.map(({ id }) => id));
   const entries = [...local, ...elsewhere.filter(({ id }) => !localIds.has(id))];
   return [

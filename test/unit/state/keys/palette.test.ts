@@ -44,7 +44,6 @@ describe('the command palette', () => {
     expect(entry(store, 'logs of chainfire on node02')?.chord).toBe('L');
     expect(entry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
     expect(entry(store, 'shell on node02 (ssh)')).toMatchObject({ chord: undefined });
-    expect(entry(store, 'nodes')).toMatchObject({ kind: 'view', chord: '2' });
     expect(words(store)).toContain('flashdns');
     expect(words(store)).toContain('flaredb-cluster-join on node03');
   });
@@ -80,6 +79,16 @@ describe('the command palette', () => {
     expect(commands).toContainEqual({ kind: 'command', command: 'pause' });
     expect(commands).not.toContainEqual({ kind: 'command', command: 'page-down' });
   });
+
+  it.each(['open', 'back', 'close', 'fold', 'unfold', 'next-problem', 'page-down', 'view-nodes'])(
+    'lists %s only if its keys are unbound',
+    (command) => {
+      const choices = (mode = {}) =>
+        paletteHits(opened('healthy', [], mode).store.getState()).map(({ item }) => item.choice);
+      expect(choices()).not.toContainEqual({ kind: 'command', command });
+      expect(choices({ keys: new Map([[command, []]]) })).toContainEqual({ kind: 'command', command });
+    },
+  );
 
   it('names the number of nodes or marked rows that a command is for', () => {
     const { store } = opened('healthy', ['j']);
