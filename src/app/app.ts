@@ -60,7 +60,7 @@ export type AppOptions = {
 
 export type App = Pick<
   ClusterSession,
-  'plan' | 'runner' | 'rollouts' | 'shells' | 'askAbout' | 'signalFeed' | 'collect'
+  'plan' | 'showPlan' | 'runner' | 'rollouts' | 'shells' | 'askAbout' | 'signalFeed' | 'collect'
 > & {
   readonly store: AppStore;
   /** Undefined when ssh is off in the configuration. */
@@ -283,6 +283,7 @@ export const createApp = (options: AppOptions): App => {
     knownRoutes,
     signalFeed: (node) => session.signalFeed(node),
     plan: (request) => session.plan(request),
+    showPlan: (request) => session.showPlan(request),
     get runner() {
       return session.runner;
     },

@@ -15,7 +15,14 @@ export type TerminalEffectKind = 'quit' | 'suspend' | 'copy' | 'page';
 
 /** The effects that only a console can run: it has the terminal and the recording. */
 export type ConsoleEffectKind =
-  TerminalEffectKind | 'shell' | 'log-in' | 'travel' | 'watch-node' | 'watch-unit' | 'read-journals';
+  | TerminalEffectKind
+  | 'shell'
+  | 'log-in'
+  | 'travel'
+  | 'watch-node'
+  | 'preview-unit'
+  | 'watch-and-run'
+  | 'read-journals';
 
 /** The app handles all other effects. Both the app and the console handle `read-journals`. */
 type AppEffectKind = Exclude<Effect['kind'], ConsoleEffectKind> | 'read-journals';

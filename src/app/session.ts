@@ -42,6 +42,7 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.t
 import type { EffectOf } from '../state/effects.ts';
 import { nodesToWake } from '../state/still.ts';
 import type { AppStore } from '../state/store.ts';
+import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { writeMaintenance } from './maintenance.ts';
 import { ownActionsIn } from './own-actions.ts';
@@ -251,7 +252,7 @@ export const createSession = ({
   const plan = (request: PlanRequest): RolloutPlan =>
     planRequest({
       ...request,
-      cluster: cluster(),
+      cluster: planningState(store.getState(), request).cluster,
       sudo: ssh.sudo,
       sudoAsks: ssh.sudoAsks,
       ssh,

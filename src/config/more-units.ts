@@ -1,4 +1,4 @@
-/** Adds the units that the operator has opened or acted on to the watched units, until the console ends. Pure. */
+/** Adds the units that the operator has acted on to the watched units, until the console ends. Pure. */
 import type { NodeName } from '../model/inventory.ts';
 import { watchedUnits } from '../model/topology/graph.ts';
 import { unitSet } from '../model/topology/service-units.ts';

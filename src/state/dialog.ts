@@ -8,6 +8,7 @@ import { runAdHoc } from './ad-hoc.ts';
 import { maintenanceRequest } from './maintenance.ts';
 import { type Change, withEffect, withTerminalLent, withUi } from './outcome.ts';
 import type { AppState, Dialog, Ui, Why } from './state.ts';
+import { previewFor } from './unit-preview.ts';
 
 const TYPED_MAX = 80;
 const REASON_MAX = 200;
@@ -166,7 +167,11 @@ export const confirm = (state: AppState): Change => {
   const { plan } = dialog;
   const run = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
   if (isAdHoc(plan.own)) return runAdHoc(closed, plan.own, run);
-  return withEffect(withUi(closed, { marks: new Set() }), run);
+  const preview = previewFor(state, plan);
+  return withEffect(
+    withUi(closed, { marks: new Set() }),
+    preview ? { ...run, kind: 'watch-and-run', unit: preview.unit, nodes: preview.nodes } : run,
+  );
 };
 
 /** Longer than the pause between two letters of a typed word. */

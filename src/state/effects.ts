@@ -25,12 +25,20 @@ export type Effect =
   | { readonly kind: 'read-journals' }
   /** Watches this node directly from now on; answered with `configured`. */
   | { readonly kind: 'watch-node'; readonly node: NodeName }
-  /** Watches this unit from now on, and then runs the command on its row. */
+  /** Reads this unwatched unit once, and opens the confirmation of the command on its row. */
   | {
-      readonly kind: 'watch-unit';
+      readonly kind: 'preview-unit';
       readonly unit: string;
       readonly nodes: readonly NodeName[];
       readonly command: string;
+    }
+  /** Watches this unit from now on, and then runs the confirmed plan. */
+  | {
+      readonly kind: 'watch-and-run';
+      readonly unit: string;
+      readonly nodes: readonly NodeName[];
+      readonly plan: RolloutPlan;
+      readonly reason?: string;
     }
   | { readonly kind: 'quit' }
   /** Stops the process, and gives the terminal to the shell until the shell continues it; answered with `returned`. */

@@ -36,6 +36,7 @@ type LoadedField =
   | 'interrupted'
   | 'unitLists'
   | 'unitLog'
+  | 'unitPreview'
   | 'activities'
   | 'config'
   | 'now';

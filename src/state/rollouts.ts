@@ -17,6 +17,7 @@ import { type Change, withEffect, withUi } from './outcome.ts';
 import { markedTargets, resolveTarget } from './resolve-target.ts';
 import { selectedRollout } from './rows.ts';
 import type { AppState, SteerDialog } from './state.ts';
+import { planningState } from './unit-preview.ts';
 
 /** Returns the request for a verb: on the marked rows, or else on the selected row. Undefined without a target. */
 export const requestFor = (state: AppState, verb: Verb): ActionRequest | RolloutRequest | undefined => {
@@ -34,8 +35,10 @@ export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] 
   verb === 'restart' || verbs[verb].fits !== undefined ? markedTargets(state) : [];
 
 /** Returns the request for a reload in place of the restart in the open confirmation, if all its units can reload. */
-export const reloadInstead = ({ ui: { dialog }, facts }: AppState): RolloutRequest | undefined => {
+export const reloadInstead = (state: AppState): RolloutRequest | undefined => {
+  const { dialog } = state.ui;
   if (dialog?.kind !== 'confirm' || dialog.plan.verb !== 'restart') return undefined;
+  const { facts } = planningState(state, dialog.plan);
   const plans = dialog.plan.steps.map(({ plan }) => plan);
   const canReload = ({ target, units }: Plan): boolean =>
     target.kind === 'instance' &&

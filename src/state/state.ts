@@ -11,6 +11,7 @@ import type { Activities } from '../model/activity.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
 import { type InstanceId, type Inventory, type NodeName, THIS_HOST } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
+import type { Observation } from '../model/observation.ts';
 import type { Problem } from '../model/problem.ts';
 import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
@@ -225,6 +226,15 @@ export type ConfigStatus =
 /** The result of reading the configuration again. */
 export type Reloaded = 'holds' | 'waits' | 'unchanged' | 'bad';
 
+/** The configuration as it would be if `unit` were watched on `nodes`, and what was read to plan an action on it. */
+export type UnitPreview = {
+  readonly unit: string;
+  readonly nodes: readonly NodeName[];
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly observations: readonly Observation[];
+};
+
 export type AppState = Shown & {
   readonly topology: Topology;
   readonly inventory: Inventory;
@@ -241,6 +251,8 @@ export type AppState = Shown & {
   readonly logSessions: number;
   readonly unitLists: UnitLists;
   readonly unitLog?: UnitLog;
+  /** Used only for the plan of an action on an unwatched unit, and for its confirmation. */
+  readonly unitPreview?: UnitPreview;
   /** The processes of the nodes that the open page is about. */
   readonly activities?: Activities;
   /** The page that was last read from the nodes. */

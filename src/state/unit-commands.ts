@@ -4,6 +4,7 @@ import { unitLabel } from '../model/actions/action-name.ts';
 import type { RolloutRequest } from '../model/rollout.ts';
 import { plural } from '../model/text/durations.ts';
 import type { KeyRow } from './keys/binding.ts';
+import { ownOf } from './own-commands.ts';
 import { selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
 import { targetOf } from './subjects.ts';
@@ -12,13 +13,15 @@ import { siblingsRefusal, type UnitRow, watchedAs } from './units.ts';
 /** These commands work on an unwatched unit, because looking at a unit must not change any verdict. */
 export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file', 'differences'];
 
-/** These commands need only the nodes of a row. */
 const NODE_COMMANDS: readonly string[] = ['run-command', 'reboot', 'shell'];
 
+const needsOnlyNodes = (state: AppState, command: string): boolean =>
+  NODE_COMMANDS.includes(command) || ownOf(state, command)?.services.length === 0;
+
 /** True for keys that act on a service. A key that also works in the impact view acts on the whole cluster. */
-const needsService = ({ command, scopes }: KeyRow): boolean =>
+const needsService = (state: AppState, { command, scopes }: KeyRow): boolean =>
   command === 'open' ||
-  (!NODE_COMMANDS.includes(command) &&
+  (!needsOnlyNodes(state, command) &&
     scopes.includes('units') &&
     scopes.includes('detail') &&
     !scopes.includes('impact'));
@@ -48,7 +51,7 @@ export const mayRunJob = (state: AppState): true | string | undefined => {
 
 /** The selected row, if its unit must be watched before this key can act. */
 export const unitToWatch = (state: AppState, binding: KeyRow): UnitRow | undefined => {
-  if (!needsService(binding)) return undefined;
+  if (!needsService(state, binding)) return undefined;
   const row = (binding.command === 'act' && jobRow(state)) || selectedUnit(state);
   return row !== undefined && watchedAs(state, row).includes(undefined) ? row : undefined;
 };

@@ -1,6 +1,7 @@
 /** The units view in a cluster, and as the home view of one host. */
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
+import { HEALTHY } from '../helpers/screen-text.ts';
 import { plain, sayYes, untilUnit } from './act/helpers.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
@@ -8,11 +9,8 @@ const SMALL = { columns: 80, rows: 24 };
 const UNWATCHED = 'systemd-networkd-wait-online';
 const isList = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
 
-it('has the units before it is opened, asks seldom, and keeps its cursor and its own filter', async () => {
-  const { screen, wires, clock } = await openSimulated(SMALL);
-  await clock.advance(20_000);
-  expect(wires.sent.filter(isList).map(({ node }) => node)).toEqual(['node01', 'node02', 'node03']);
-  wires.intercept = (command) => (isList(command) ? { out: '', err: '' } : undefined);
+it('keeps its cursor and its own filter', async () => {
+  const { screen } = await openSimulated(SMALL);
   expect(await screen.press('3', '/', 'timer', 'enter', 'j')).toMatch(
     /❯. certbot\.timer {2,}next in.*node01 \+2/u,
   );
@@ -21,37 +19,48 @@ it('has the units before it is opened, asks seldom, and keeps its cursor and its
   expect(screen.text()).not.toContain('flashdns');
 });
 
-it('lists the units of a quiet node again only at a signal, or when it is opened', async () => {
-  const simulation = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
-  const { screen, wires, clock } = simulation;
+it('lists the units only while it is open, and does not reopen with an old list', async () => {
+  const { screen, wires, clock } = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
+  await clock.advance(10_000);
+  expect(wires.sent.filter(isList)).toEqual([]);
+  await screen.press('3', '/', 'timer', 'enter');
+  await screen.until('certbot.timer');
+  await screen.press('1');
   await clock.advance(130_000);
-  const before = wires.sent.length;
-  const listed = () => wires.sent.slice(before).flatMap((one) => (isList(one) ? one.node : []));
-  await clock.advance(130_000);
-  expect(listed()).toEqual([]);
-  simulation.world.request('node02', 'stop', `${UNWATCHED}.service`);
-  await clock.advance(6000);
-  expect(listed()).toEqual(['node02']);
-  await screen.press('3');
-  await clock.advance(1000);
-  expect(listed()).toEqual(['node02', 'node01', 'node03']);
+  expect(wires.sent.filter(isList)).toHaveLength(3);
+  wires.intercept = (command) => (isList(command) ? { out: '', err: '' } : undefined);
+  expect(await screen.press('3')).not.toContain('certbot.timer');
 });
 
-it('reads the unit files, which is expensive for a node, only while it is open', async () => {
-  const { screen, wires, clock, world } = await openSimulated({
-    ...SMALL,
-    config: { poll: { interval: '1h' } },
-  });
-  const count = (text: string) =>
-    wires.sent.filter(({ node, line }) => node === 'node02' && line.includes(text));
-  await clock.advance(10_000);
-  world.request('node02', 'stop', `${UNWATCHED}.service`);
-  await clock.advance(130_000);
-  expect(count('LastTriggerUSec,')).toHaveLength(2);
-  expect(count('list-unit-files')).toHaveLength(0);
-  await screen.press('3');
-  await clock.advance(12_000);
-  expect(count('list-unit-files')).toHaveLength(1);
+it.each(['logrotate.timer', UNWATCHED])(
+  'changes nothing when the confirmation for %s is cancelled',
+  async (unit) => {
+    const { screen, clock, wires } = await openSimulated(SMALL);
+    const name = unit.replace('.timer', '');
+    await screen.press('3', '/', unit, 'enter', 'r');
+    expect(await screen.until(new RegExp(`(Run|Restart) ${name}`, 'u'))).toMatch(HEALTHY);
+    await clock.advance(2000);
+    await screen.press('esc', '4');
+    wires.sent.length = 0;
+    await clock.advance(30_000);
+    expect(screen.text()).not.toMatch(new RegExp(`unknown|${name}`, 'u'));
+    expect(wires.sent.filter(({ line }) => line.includes(`${name}.service`))).toEqual([]);
+    expect(await screen.press('1', '/', name, 'enter')).toContain('No row matches');
+  },
+);
+
+it('runs a confirmed job on all nodes of its row, also after a cancelled confirmation', async () => {
+  const { screen } = await openSimulated(SMALL);
+  await screen.press('3', '/', 'logrotate.timer', 'enter', 'r');
+  await screen.until('Run logrotate');
+  await screen.press('esc', 'r');
+  await sayYes(screen);
+  await screen.until('3 of 3 done');
+});
+
+it('offers a command on the nodes of an unwatched unit', async () => {
+  const { screen } = await openSimulated(SMALL);
+  expect(await screen.press('3', '/', UNWATCHED, 'enter', '!')).toContain('Run a command on node[01-03]');
 });
 
 it('follows the log where the cursor rests, and watches a unit only for an action', async () => {

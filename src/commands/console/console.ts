@@ -10,6 +10,7 @@ import { createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import { serveUnitLists } from '../../app/unit-lists.ts';
+import { serveUnwatchedUnits } from '../../app/unwatched-units.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
@@ -226,6 +227,7 @@ const onTerminal = async (
 
   const journals = createJournals(app);
   const unitLists = serveUnitLists(app, clock);
+  const unwatchedUnits = serveUnwatchedUnits(app, clock);
   const stopActivities = serveActivities(app);
   const foregroundEffects = lendingEffects(app, view, screen, lender, context);
   const terminal: EffectHandlers<TerminalEffectKind> = {
@@ -239,7 +241,7 @@ const onTerminal = async (
     ...terminal,
     ...foregroundEffects,
     'read-journals': journals.read,
-    'watch-unit': unitLists.watchUnit,
+    ...unwatchedUnits.handlers,
     'watch-node': (effect) => following?.['watch-node']?.(effect),
     travel: (effect) => (lookBack ?? following)?.travel?.(effect),
   };
@@ -261,6 +263,7 @@ const onTerminal = async (
   lookBack?.stop();
   journals.close();
   unitLists.close();
+  unwatchedUnits.close();
   stopActivities();
   stopped.removeEventListener('abort', close);
   takeCrashes(undefined);

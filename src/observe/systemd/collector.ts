@@ -54,8 +54,6 @@ export type CollectRequest = {
   readonly maxUnits?: number;
   /** The previous list of all units, from which CPU usage is computed. */
   readonly lastList?: UnitList;
-  /** Also list the units that systemd has not loaded, which is expensive for the node. */
-  readonly withUnloaded?: boolean;
 };
 
 /** Answers that go only to the caller of a trigger, and are neither judged nor recorded. */

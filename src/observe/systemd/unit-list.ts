@@ -109,7 +109,7 @@ const parseRss = (stdout: string): ReadonlyMap<string, number> => {
 
 /** Reads the list. Above `maxUnits`, the failed units and those with the most memory are kept. Never rejects. */
 export const askUnitList = async (
-  run: Pick<CollectorRun, 'shell' | 'clock' | 'maxUnits' | 'lastList' | 'withUnloaded'>,
+  run: Pick<CollectorRun, 'shell' | 'clock' | 'maxUnits' | 'lastList'>,
 ): Promise<UnitList> => {
   const { shell, clock, maxUnits = Infinity, lastList: before } = run;
   const atMs = clock.monotonic();
@@ -118,7 +118,7 @@ export const askUnitList = async (
   if (!ran.ok || parts.list.length === 0)
     return { ...times, units: [], lack: ran.ok && status === 'not-run' ? 'refused' : 'no answer' };
   const { names: known = [], reuses = 1 } = before?.files ?? {};
-  const files = reuses > 0 || !run.withUnloaded ? undefined : await shell.run(FILES_COMMAND);
+  const files = reuses > 0 ? undefined : await shell.run(FILES_COMMAND);
   const names = files?.ok ? linesOf(files.stdout).flatMap((line) => line.split(' ', 1)) : known;
   // Only a complete list proves that the other units are inactive.
   const unloaded = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];

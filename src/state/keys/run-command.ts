@@ -16,5 +16,5 @@ export const runCommand = (state: AppState, command: Command): Change => {
   const { listed, node, nodes } = unwatched;
   return READING_COMMANDS.includes(command)
     ? showRemotePage(state, { kind: 'unit', service: listed.unit, node })
-    : withEffect(state, { kind: 'watch-unit', unit: listed.unit, nodes, command });
+    : withEffect(state, { kind: 'preview-unit', unit: listed.unit, nodes, command });
 };

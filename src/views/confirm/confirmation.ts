@@ -8,6 +8,7 @@ import { formatAge, plural } from '../../model/text/durations.ts';
 import { awaitedInput } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
 import type { AppState, Dialog, MaintenanceDialog, SteerDialog } from '../../state/state.ts';
+import { planningState } from '../../state/unit-preview.ts';
 import { width, wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
 import { type Detail, type Entry, listed, plainWhen } from './entry.ts';
@@ -128,7 +129,7 @@ export const dialogTitle = (dialog: Dialog): string => {
 export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): readonly Entry[] => {
   switch (dialog.kind) {
     case 'confirm':
-      return entriesOf(dialog, state, detail);
+      return entriesOf(dialog, planningState(state, dialog.plan), detail);
     case 'shell':
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
     case 'maintenance':

@@ -25,7 +25,7 @@ const listOf = (stdout = ANSWER, most = 2000, last?: UnitList): Promise<UnitList
   const run = (words: string[]) => answer(words[0] === 'ps' ? read('rss') : FILES)();
   const link = { runLine: answer(stdout), run } as unknown as Link;
   const clock = { ...systemClock, monotonic: () => (last ? last.atMs + 5000 : 0) };
-  return askUnitList({ shell: shellOn(link), maxUnits: most, lastList: last, withUnloaded: true, clock });
+  return askUnitList({ shell: shellOn(link), maxUnits: most, lastList: last, clock });
 };
 
 const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, options } = worldOf(4)) => {

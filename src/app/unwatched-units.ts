@@ -1,0 +1,145 @@
+/** Plans and runs an action on a unit that is not watched. The unit becomes watched only after the confirmation. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { type MoreUnit, withUnit } from '../config/more-units.ts';
+import type { Clock } from '../lib/clock.ts';
+import { unitOn } from '../model/lookup.ts';
+import type { Observation } from '../model/observation.ts';
+import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
+import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
+import { waitAtMost } from '../observe/ssh/wait.ts';
+import { ownRunningRollouts } from '../state/actions.ts';
+import type { EffectHandlers, EffectOf } from '../state/effects.ts';
+import { availability, liveBindings } from '../state/keys/bindings.ts';
+import { outcomeOf } from '../state/outcome.ts';
+import { selectedUnit } from '../state/rows.ts';
+import type { AppState, UnitPreview } from '../state/state.ts';
+import { previewState } from '../state/unit-preview.ts';
+import type { App } from './app.ts';
+
+/** A key press is dropped after waiting this long for its unit, because a later action would surprise the operator. */
+const WAIT_MS = 15_000;
+
+const readSnapshot = async (
+  { node, snapshot }: NodeCollector,
+  signal: AbortSignal,
+): Promise<Observation[]> => {
+  const result = await snapshot({ signal });
+  return result.ok ? [{ kind: 'units', node: node.name, snapshot: result.snapshot }] : [];
+};
+
+/** Runs the collectors that the plan needs on one node. */
+const readForPlan = async (
+  { node, collectors }: NodeCollector,
+  { steps }: RolloutPlan,
+  signal: AbortSignal,
+): Promise<Observation[]> => {
+  const plans = steps.flatMap(({ plan }) => (plan.target.node === node.name ? plan : []));
+  const due = collectors.filter(
+    ({ dueAt, isNeededBy = () => true }) => dueAt?.includes('plan') && plans.some(isNeededBy),
+  );
+  const answers = await Promise.all(due.map(({ ask }) => ask(signal, { plans })));
+  return answers.flatMap((answer) => (answer === undefined || answer.kind === 'view' ? [] : answer));
+};
+
+const isKnown = (state: AppState, { unit, nodes }: MoreUnit): boolean =>
+  nodes.every((node) => unitOn(state, node, unit) !== undefined);
+
+/** Whether the cursor is still on the row of the key press, and no input or dialog has opened since. */
+const isStillWanted = (state: AppState, { unit, nodes, command }: EffectOf<'preview-unit'>): boolean => {
+  const row = selectedUnit(state);
+  return (
+    row !== undefined &&
+    [row.listed.unit, row.listed.job].includes(unit) &&
+    isDeepStrictEqual(new Set(row.nodes), new Set(nodes)) &&
+    liveBindings(state).some((binding) => binding.command === command)
+  );
+};
+
+/** Returns the plan that the command requests in this state, or why it requests none. */
+const requestOf = (state: AppState, command: string): PlanRequest | string => {
+  const binding = liveBindings(state).find((one) => one.command === command);
+  const available = binding && availability(state, binding);
+  if (typeof available === 'string') return available;
+  const [effect] = binding ? outcomeOf(binding.run(state)).effects : [];
+  return effect?.kind === 'plan' ? effect.request : 'this command does not apply to the selected unit';
+};
+
+const noDataText = ({ unit }: MoreUnit): string => `Nothing was run, because ${unit} could not be read.`;
+const busyText = ({ unit }: MoreUnit): string =>
+  `Nothing was run: ${unit} is not watched, and another action still runs.`;
+
+/** Reads the preview into the store. Resolves with the request, with a refusal, or with undefined if it is outdated. */
+const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-unit'>, signal: AbortSignal) => {
+  const { store } = app;
+  const { unit, nodes, command } = effect;
+  const config = withUnit(app.config(), effect);
+  const linkTo = (node: string) => (nodes.includes(node) ? app.links?.link(node) : undefined);
+  const cluster = () => previewState(store.getState()).cluster;
+  const collectors = nodeCollectors(config, linkTo, { clock, also: [], cluster });
+  let unitPreview: UnitPreview = {
+    unit,
+    nodes,
+    topology: config.topology,
+    inventory: config.inventory,
+    observations: [],
+  };
+  const add = async (read: (node: NodeCollector) => Promise<Observation[]>): Promise<boolean> => {
+    const found = await Promise.all(collectors.map(read));
+    if (signal.aborted || !isStillWanted(store.getState(), effect)) return false;
+    unitPreview = { ...unitPreview, observations: [...unitPreview.observations, ...found.flat()] };
+    store.dispatch({ kind: 'loaded', data: { unitPreview } });
+    return true;
+  };
+  if (!(await add((node) => readSnapshot(node, signal)))) return undefined;
+  const state = previewState(store.getState());
+  if (!isKnown(state, effect) || !isStillWanted(state, effect)) return noDataText(effect);
+  const request = requestOf(state, command);
+  if (typeof request === 'string') return request;
+  const plan = app.plan(request);
+  return (await add((node) => readForPlan(node, plan, signal))) ? request : undefined;
+};
+
+/** Resolves with whether the live facts have received the unit in time. */
+const untilKnown = async (
+  { store }: App,
+  clock: Clock,
+  unit: MoreUnit,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const unsubscribe = store.subscribe((state) => {
+    if (isKnown(state, unit)) resolve();
+  });
+  const { kind } = await waitAtMost(promise, WAIT_MS, signal, clock);
+  unsubscribe();
+  return kind === 'value';
+};
+
+/** `close` ends all waits, so that nothing is planned or sent afterwards. */
+export const serveUnwatchedUnits = (app: App, clock: Clock) => {
+  const closing = new AbortController();
+  const refuse = (reason: string): void => app.store.dispatch({ kind: 'refused', reason });
+  const handlers: EffectHandlers<'preview-unit' | 'watch-and-run'> = {
+    'preview-unit': async (effect) => {
+      // Watching a unit changes the configuration, which would have to wait for the running action.
+      if (ownRunningRollouts(app.store.getState()).length > 0) return refuse(busyText(effect));
+      const reading = new AbortController();
+      const read = readPreview(app, clock, effect, reading.signal).catch(() => noDataText(effect));
+      const result = await waitAtMost(read, WAIT_MS, closing.signal, clock);
+      reading.abort();
+      const request = result.kind === 'value' ? result.value : noDataText(effect);
+      if (typeof request === 'string') refuse(request);
+      else if (request !== undefined) await app.showPlan(request);
+    },
+    'watch-and-run': async (effect) => {
+      const { unit, nodes, plan, reason } = effect;
+      if (app.watchUnit({ unit, nodes }) === 'waits') return refuse(busyText(effect));
+      if (!(await untilKnown(app, clock, effect, closing.signal))) return refuse(noDataText(effect));
+      // The runner plans again on the live facts, which must know as much as the preview did.
+      await app.askAbout(plan.steps.map((step) => step.plan));
+      if (!closing.signal.aborted) await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed });
+    },
+  };
+  return { handlers, close: () => closing.abort() };
+};

@@ -1,0 +1,58 @@
+/**
+ * A plan needs its unit to be watched, but watching a unit changes verdicts and events. Until its confirmation, an action
+ * on an unwatched unit is therefore planned on a copy of the state in which that unit is watched. Pure.
+ */
+
+import { judge } from '../diagnose/judge.ts';
+import { observe } from '../facts/fold-facts.ts';
+import type { ActionTarget } from '../model/action.ts';
+import type { ClusterFacts } from '../model/cluster.ts';
+import type { Inventory } from '../model/inventory.ts';
+import { nodeByName } from '../model/lookup.ts';
+import type { Observation } from '../model/observation.ts';
+import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
+import { unitIn } from '../model/unit.ts';
+import { oncePerState } from './derived.ts';
+import type { AppState, UnitPreview } from './state.ts';
+
+/** A snapshot of the preview only adds units, so that the plan keeps following the watched ones. */
+const withObservation = (facts: ClusterFacts, observation: Observation): ClusterFacts => {
+  if (observation.kind !== 'units') return observe(facts, [observation]);
+  const { node, snapshot } = observation;
+  const live = facts.units.get(node) ?? snapshot;
+  const added = snapshot.units.filter(({ unit }) => unitIn(live, unit) === undefined);
+  return { ...facts, units: new Map(facts.units).set(node, { ...live, units: [...live.units, ...added] }) };
+};
+
+/** Returns the copy of the state in which the unit of its preview is watched. */
+export const previewState = oncePerState((state): AppState => {
+  if (state.unitPreview === undefined) return state;
+  const { topology, inventory, observations } = state.unitPreview;
+  const { options, nowMs, cluster: previous } = state;
+  const facts = observations.reduce(withObservation, state.facts);
+  const cluster = judge({ topology, inventory, facts, options, nowMs, previous });
+  return { ...state, topology, inventory, facts, cluster, held: undefined };
+});
+
+const hasInstance = (inventory: Inventory, target: ActionTarget): boolean =>
+  target.kind === 'instance' &&
+  nodeByName(inventory, target.node)?.services.includes(target.service) === true;
+
+const targetsOf = (request: PlanRequest | RolloutPlan): readonly ActionTarget[] => {
+  if (request.verb === 'fix') return [];
+  return 'targets' in request ? request.targets : [request.target];
+};
+
+/** Returns the preview if a target of the request exists only there. */
+export const previewFor = (
+  { unitPreview, inventory }: AppState,
+  request: PlanRequest | RolloutPlan,
+): UnitPreview | undefined =>
+  unitPreview &&
+  targetsOf(request).some((one) => hasInstance(unitPreview.inventory, one) && !hasInstance(inventory, one))
+    ? unitPreview
+    : undefined;
+
+/** Returns the state on which a request is planned, and from which its confirmation is built. */
+export const planningState = (state: AppState, request: PlanRequest | RolloutPlan): AppState =>
+  previewFor(state, request) === undefined ? state : previewState(state);
