@@ -85,7 +85,7 @@ const SHOTS: readonly Shot[] = [
     situation: 'quorum-lost',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['log of chainfire', 'recent changes', 'b how it began'],
+    shows: ['log of chainfire', 'recent changes', 'how it began'],
   },
   {
     name: 'hosts-tree-instance',

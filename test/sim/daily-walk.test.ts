@@ -49,7 +49,7 @@ it('rolls a restart out, finds it in the events and the journals, and announces 
   await press('enter', /node03 flashdns +Stopping/u);
 
   await press('2', /❯node01/u);
-  await press('m', /maintenance/iu);
+  await press(':maintenance', /maintenance/iu);
   await press('3h kernel', /3h kernel/u);
   await press('enter', /06:0\d/u);
   await onNode('node01', 'sudo -n systemctl stop -- flashdns.service');

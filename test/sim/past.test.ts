@@ -20,7 +20,7 @@ it('replays a recording step by step without changing anything, and looks back f
   const replay = await open(['replay'], SMALL);
   await replay.until(patternWith('su')`PAST 2026-03-02 03:00:\d\d.*${ARE_HEALTHY}`);
   await replay.until(/iam .*stopped/u);
-  expect(await replay.press('b')).toMatch(/PAUSED.*iam@node02 changed first/su);
+  expect(await replay.press(':', 'how it began', 'enter')).toMatch(/PAUSED.*iam@node02 changed first/su);
   expect(await replay.press('r')).toContain('a recording is shown, so nothing can be changed');
   expect(await replay.press('<')).toMatch(HEALTHY);
   expect(await replay.press('>')).not.toMatch(HEALTHY);
@@ -30,7 +30,7 @@ it('replays a recording step by step without changing anything, and looks back f
 
   const live = await open([], SMALL);
   await live.until(/iam .*stopped/u);
-  await live.press('b');
+  await live.press(':', 'how it began', 'enter');
   await live.until(/PAST .*iam@node02 changed first/su);
   expect(await live.press('r')).toContain(
     'a recording is shown, so nothing can be changed; :now returns to the present',
@@ -96,6 +96,6 @@ it('gives each of several incidents in quick succession its own title and cause'
   expect(stdout).not.toContain('other fault');
   const screen = await open([], SMALL);
   await screen.until(/earlier .*FlashDNS is/u);
-  await screen.press('b');
+  await screen.press(':', 'how it began', 'enter');
   await screen.until(/flashdns@node02 changed first/u);
 });

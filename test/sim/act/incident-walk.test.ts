@@ -47,7 +47,7 @@ it('leads from the outage to the report', async () => {
   );
 
   expect(await screen.press('g')).toMatch(/flaredb@node02 +◌→● ok/u);
-  await press('b', /PAST/u);
+  await press(':how it began', /PAST/u);
   await press(':now', / live$/mu);
   const report = (await run('report', '--since', '3h')).stdout;
   expect(report).toMatch(pattern`${LOST_QUORUM}[\s\S]*Action: fix the cluster[\s\S]*rerun`);

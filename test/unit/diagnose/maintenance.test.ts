@@ -180,7 +180,7 @@ describe('maintenance', () => {
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
     const screen = mount(store);
-    expect(screen.press('2', 'j', 'm')).toContain('Maintenance on node02');
+    expect(screen.press('2', 'j', ':', 'maintenance', '\r')).toContain('Maintenance on node02');
     screen.press('\r');
     const request = { scopes: [{ target: NODE02 }], forMs: HOUR };
     expect(effects).toEqual([{ kind: 'maintenance', request }]);
@@ -189,7 +189,7 @@ describe('maintenance', () => {
     const lines = await linesOf(state, { ...request, reason: 'kernel' });
     store.dispatch({ kind: 'observed', observations: factsOf(state, lines), nowMs: state.nowMs });
     expect(screen.text()).toMatch(/node02 · maintenance until \d\d:02 by mara: kernel/u);
-    expect(screen.press('m')).toContain('End maintenance on node02');
+    expect(screen.press(':', 'maintenance', '\r')).toContain('End maintenance on node02');
     expect(factsOf(state, [...lines, ...(await linesOf(state, { scopes: request.scopes }))])).toEqual([]);
     store.dispatch({ kind: 'tick', nowMs: state.nowMs + HOUR });
     expect(store.getState().ui.notice?.text).toMatch(/has run out.*node02/u);

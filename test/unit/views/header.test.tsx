@@ -76,8 +76,10 @@ it('tells an operator who comes late what was wrong, and how to see it', () => {
   const fromMs = Date.UTC(2026, 10, 23, 3);
   const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
   const earlier = { fromMs, toMs: fromMs + 180_000, sentence };
-  expect(text(earlier, 120)).toContain(`earlier 03:00:00 for 3 min: ${sentence} b shows it.`);
-  expect(text(earlier, 80)).toMatch(/^ {3}earlier 03:00:00 for 3 min: Chainfire .*… b shows it\.$/mu);
+  expect(text(earlier, 120)).toContain(`earlier 03:00:00 for 3 min: ${sentence} :how it began shows it.`);
+  expect(text(earlier, 80)).toMatch(
+    /^ {3}earlier 03:00:00 for 3 min: Chainfire .*… :how it began shows it\.$/mu,
+  );
   expect(text(undefined, 80)).not.toContain('past');
 });
 

@@ -156,7 +156,7 @@ export const SELDOM_KEYS = [
     ...acting(newCommandLine, withCommandLine),
   },
   {
-    chords: ['m'],
+    chords: [],
     command: 'maintenance',
     scopes: ['tree', 'nodes', 'steps', 'detail'],
     title: 'maintenance',

@@ -128,7 +128,7 @@ export const EVERYWHERE_KEYS = [
     run: travel('change-after'),
   },
   {
-    chords: ['b'],
+    chords: [],
     command: 'beginning',
     scopes: CLUSTER_VIEWS,
     title: 'how it began',

@@ -127,7 +127,7 @@ describe('a live console', () => {
 
   test('takes one step at a time, even if a key is held down', async () => {
     const one = await incident();
-    one.press('b');
+    for (const key of [':', ...'how it began', 'enter']) one.press(key);
     await expect.poll(() => shownAt(one)).not.toBe('now');
     const began = shownAt(one);
     for (let count = 0; count < 20; count += 1) one.press('>');
@@ -138,7 +138,7 @@ describe('a live console', () => {
 
   test('shows how the trouble began, and lists what followed', async () => {
     const one = await incident();
-    one.press('b');
+    for (const key of [':', ...'how it began', 'enter']) one.press(key);
     await expect.poll(() => shownAt(one)).toBeTypeOf('number');
     const { ui, cluster } = one.screen.getState();
     expect(ui.notice?.text).toMatch(/^iam@node02 changed first: down/u);
@@ -160,7 +160,7 @@ describe('a live console', () => {
     await expect
       .poll(async () => (await openRecording([directory]).catch(() => undefined))?.toMs)
       .toBe(nowMs);
-    one.press('b');
+    for (const key of [':', ...'how it began', 'enter']) one.press(key);
     await expect.poll(() => shownAt(one)).not.toBe('now');
     expect(one.screen.getState().ui.notice?.text).toMatch(/^node02 changed first: down, unreachable/u);
     await one.close();
@@ -173,7 +173,7 @@ describe('a live console', () => {
     await expect
       .poll(async () => (await openRecording([directory]).catch(() => undefined))?.toMs)
       .toBe(nowMs);
-    one.press('b');
+    for (const key of [':', ...'how it began', 'enter']) one.press(key);
     await expect.poll(() => shownAt(one)).not.toBe('now');
     expect(one.screen.getState().ui.notice?.text).toBe('the fault is older than the recording');
     await one.close();

@@ -68,7 +68,7 @@ it('answers the questions of a quiet day in one console', async () => {
   ]);
   expect(await workers()).toEqual(after);
 
-  await fromTree('2', 'j', 'm');
+  await fromTree('2', 'j', ':', 'maintenance', '\r');
   await screen.until(/Maintenance on node02/);
   await screen.press('enter');
   await screen.until(/node02 · maintenance until/);
