@@ -12,7 +12,7 @@ import { pick } from '../../model/pick.ts';
 import type { FaultSeries } from '../../model/series.ts';
 import { BOOT_MS, hasEnded } from '../../model/series.ts';
 import { dependenciesOf, hardClosure } from '../../model/topology/graph.ts';
-import { elapsedOnNode, isRecurring } from '../../model/unit.ts';
+import { elapsedOnNode, hasFailed, isRecurring } from '../../model/unit.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isPartOf } from '../link/recurrence.ts';
 
@@ -27,6 +27,8 @@ export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
   for (const { service, node, unit } of instances.values()) {
     const snapshot = facts.units.get(node);
     if (!snapshot || !unit?.inactiveExitMs || unit.crashes !== undefined || isRecurring(unit)) continue;
+    // The series of crashes ends when systemd gives up, but the last start was still an automatic one.
+    if (hasFailed(unit) && unit.restarts) continue;
     const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs) ?? Infinity;
     starts.set(service, Math.max(starts.get(service) ?? 0, atMs - agoMs));
   }
