@@ -3,7 +3,7 @@
 import type { NodeEntry } from '../config/schema.ts';
 import { type KnownSoftware, knownSoftware } from '../config/topology/known.ts';
 import { inlineYaml } from '../config/topology/source.ts';
-import { withRemedyText } from '../model/blind-spot.ts';
+import { gapSentence, withRemedyText } from '../model/blind-spot.ts';
 import { appliesTo } from '../model/checks/kinds.ts';
 import { CLOUD_INIT_MAIN, isCloudInit } from '../model/cloud-init.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -252,7 +252,7 @@ export const topologyText = (found: DiscoveryResult, name: string): string => {
   const { draft, nodes } = found;
   const head = [
     `# Found on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
-    ...gapsIn(found).map((gap) => `# Not found: ${gap}.`),
+    ...gapsIn(found).map((gap) => `# ${gapSentence(gap)}`),
     `name: ${inlineYaml(name)}`,
     '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',
     'services:',
@@ -324,11 +324,14 @@ export const gapsIn = (found: DiscoveryResult): readonly string[] => {
   );
   const unverified = [...found.checks.values()].flat().filter(({ check }) => check.anyAuthority);
   return [
-    ...unverified.map(({ check }) => `the CA of ${check.site}: if that CA is private, set tls.ca`),
+    ...unverified.map(
+      ({ check }) =>
+        `a trusted CA for the certificate of ${check.site}. If your own CA signed it, set tls.ca to that CA's file`,
+    ),
     ...found.draft.gaps,
     ...(untrusted.length === 0
       ? []
-      : [`the health of ${listed(untrusted)}: set tls.ca to the CA of their certificates`]),
+      : [`the health of ${listed(untrusted)}. Set tls.ca to the CA of their certificates`]),
     ...servicesWithUnknownPort(found).map(({ name, node }) => `the port of ${name} on ${node}`),
   ];
 };

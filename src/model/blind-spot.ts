@@ -23,3 +23,6 @@ export const splitRemedyText = (text: string): { readonly why: string; readonly 
   const at = text.indexOf(REMEDY_LABEL);
   return at < 0 ? { why: text } : { why: text.slice(0, at), remedy: text.slice(at + REMEDY_LABEL.length) };
 };
+
+/** Makes a sentence of something that discovery has missed, such as "the port of web on node02". */
+export const gapSentence = (gap: string): string => `Could not find ${gap}.`;

@@ -12,7 +12,6 @@ import { previewFor } from './unit-preview.ts';
 
 const TYPED_MAX = 80;
 const REASON_MAX = 200;
-const TOO_FAST = 'too fast: read the confirmation first';
 
 /** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
 export const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
@@ -39,6 +38,12 @@ export const askedOf = (dialog: Dialog): unknown =>
 
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
+
+/** Says why a key came too early for the confirmation. */
+const notReadyText = (dialog: Dialog | undefined): string =>
+  dialog?.awaitsNodes
+    ? 'The nodes are still being checked. Press the key again afterwards.'
+    : 'The key came too early. Read the confirmation, and press it again.';
 
 /** Returns an empty `why` field for a dialog if the configuration requires a reason and the plan is not refused. */
 export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { readonly why?: Why } =>
@@ -82,7 +87,7 @@ export const replanned = (
 
 /** True if the changed plan has been on the screen, otherwise why the change cannot be acknowledged yet. */
 export const mayAcknowledge = ({ ui: { dialog } }: AppState): true | string =>
-  (dialog !== undefined && isSeen(dialog)) || TOO_FAST;
+  (dialog !== undefined && isSeen(dialog)) || notReadyText(dialog);
 
 /** Makes the changed plan the one that a yes refers to. */
 export const acknowledgeChange = (state: AppState): AppState => {
@@ -149,7 +154,7 @@ export const isAnswerable = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unread
     if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
   }
   if (unreadable !== undefined) return unreadable;
-  return isSeen(dialog) || TOO_FAST;
+  return isSeen(dialog) || notReadyText(dialog);
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */

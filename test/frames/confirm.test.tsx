@@ -93,7 +93,7 @@ testShots([
     hasSnapshot: true,
     shows: [
       `${restartTitle('chainfire', 'node02')}?`,
-      '3 votes now, 2 meanwhile and 3',
+      '3 votes now, 2 during the action',
       `${READY_FOR_YES}, run it`,
     ],
   },
@@ -126,7 +126,7 @@ testShots([
     keys: ['2', 'j', 'l', ...palette('start')],
     prepare: withPlanner,
     shows: [
-      'regained for chainfire: 1 vote now and 2 afterwards',
+      'regained for chainfire: 1 vote now and 2 if this helps',
       'the start limit of chainfire is cleared first',
     ],
   },
@@ -159,7 +159,7 @@ testShots([
     prepare: withPlanner,
     hasSnapshot: true,
     shows: [
-      'LOST for chainfire and flaredb: 2 votes now, 1 meanwhile',
+      'LOST for chainfire and flaredb: 2 votes now, 1 during the action',
       'This breaks the quorum. Type chainfire to continue: chainf▏',
       'Ctrl-Y after the name',
     ],

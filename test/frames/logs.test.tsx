@@ -1,6 +1,7 @@
 /** Scenes of the logs view. */
 import { expect, it } from 'vitest';
 import type { AppStore } from '../../src/state/store.ts';
+import { logFlags } from '../../src/views/logs/log-status.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { hearLogs, logEntry, manyLines } from '../helpers/log-news.ts';
 import { sampleStore } from '../helpers/sample-cluster.ts';
@@ -179,3 +180,22 @@ it('a log line that this terminal measures differently leaves nothing behind on 
   expect(screen.lines()).toEqual(home);
   screen.close();
 });
+
+it.each([
+  [{ state: 'opening' }, '1 line, searching on 1 of 3 nodes'],
+  [{ state: 'failed', detail: 'no permission', remedy: '' }, '1 line, incomplete on 1 of 3 nodes'],
+] as const)(
+  'counts the nodes whose search is unfinished, although they may have hits: %j',
+  (source, text) => {
+    const store = sampleStore('healthy');
+    store.dispatch({ kind: 'command', command: 'logs' });
+    const read = { state: 'read' } as const;
+    hearLogs(store, [{ node: 'node01', entries: [logEntry(0, 'hit')], shed: 0 }], {
+      node01: source,
+      node02: read,
+      node03: read,
+    });
+    const state = store.getState();
+    expect(state.logs && logFlags(state, { ...state.logs, mode: 'search' }).at(-1)?.text).toBe(text);
+  },
+);

@@ -137,7 +137,7 @@ testShots([
     name: 'tree-filter-nothing',
     situation: 'healthy',
     keys: ['/', 'zebra', ENTER],
-    shows: ['No row matches "zebra".', '/ then esc clears the filter.'],
+    shows: ['No row matches "zebra".', 'To clear the filter, press / and then esc.'],
   },
   {
     name: 'palette',
@@ -193,7 +193,7 @@ testShots([
     prepare: withRollout,
     hasSnapshot: true,
     shows: [
-      'step 2 of 3',
+      'nodes: 1 of 3 done',
       'node02 ● recovered in 12 s',
       'node03 ◌ active, not healthy yet',
       'node01 · leader, so it follows the others',

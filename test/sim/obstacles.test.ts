@@ -67,6 +67,15 @@ it('a unit that would not start again needs its typed name, and its restart fail
   );
 });
 
+it('a service has no vote afterwards if it requires a unit that would not start again', async () => {
+  const { stdout } = await simulate({ scenario: 'missing-file' }).run(
+    'restart',
+    'chainfire@node02',
+    '--dry-run',
+  );
+  expect(stdout).toContain('chainfire and flaredb: 3 votes now and 2 afterwards');
+});
+
 it('a check that runs once an hour does not delay the result of an action', async () => {
   const { run, onNode, clock } = simulate({ config: { services: { fiberlb: { interval: '1h' } } } });
   await onNode('node02', 'sudo systemctl stop fiberlb');

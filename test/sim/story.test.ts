@@ -51,8 +51,8 @@ it('keeps its next step in a crash loop, and tells the fix in one sentence', asy
   await sayYes(screen);
   const fix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
   expect(fix.sentences).toEqual([
-    "Fixing Chainfire's quorum: step of , : of about :.",
-    "Fixing Chainfire's quorum: step of , : (expected :).",
+    "Fixing Chainfire's quorum: of done, : of about :.",
+    "Fixing Chainfire's quorum: of done, : (expected :).",
     withoutNumbers(healthySentence(9, 3)),
   ]);
   expect(fix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);

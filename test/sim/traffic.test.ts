@@ -16,7 +16,7 @@ it('measures the failing requests, also in `status`, and sees them succeed after
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
   await screen.until(FAILING);
-  await screen.until('the pool is exhausted');
+  expect(await screen.until('the pool is exhausted')).not.toContain('No cause found');
   expect(await cluster.run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringMatching(FAILING) });
   await screen.press(...palette('restart fiberlb@node02'));
   await screen.until(READY_FOR_YES);

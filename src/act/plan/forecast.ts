@@ -10,6 +10,7 @@ import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
 import {
+  asSentence,
   capabilitiesText,
   forUsers,
   noImpactYetText,
@@ -35,12 +36,13 @@ import {
   changesOfKind,
   interruptedUnits,
   type PlannedChange,
+  type UnitChange,
 } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { requiredBy, serviceByName } from '../../model/topology/graph.ts';
 import { instancesWith, isSameService, serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
-import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import { fits, hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isOutOfService, isRunning, isStopping, unitIn } from '../../model/unit.ts';
 import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
@@ -283,7 +285,8 @@ const userImpactOf = (transition: Transition, consequences: Consequences): reado
       : capabilitiesText(topology, states, unreachable.length === 0, topologyLossText(during, capabilities));
   const doubt = unknownImpactText(topology, consequences);
   // The confirmation takes an empty list for "no new user impact".
-  if (line === undefined) return sentences.length > 0 || doubt === undefined ? sentences : [doubt];
+  if (line === undefined)
+    return sentences.length > 0 || doubt === undefined ? sentences : [asSentence(`${doubt}.`)];
   return [isNoticed || doubt !== undefined ? line : noImpactYetText(line), ...sentences];
 };
 
@@ -398,6 +401,18 @@ const withStopped = (costs: ActionCosts, stopped: ActionCosts): ActionCosts => (
   risk: highestOf([costs.risk, stopped.risk]),
 });
 
+/** Returns the restarts of the units that would not start again, and of those that require such a unit. */
+const failingRestarts = (
+  { cluster, node }: ForecastScope,
+  restarts: readonly UnitChange[],
+): readonly UnitChange[] => {
+  // At a boot, even a disabled unit is started by a unit that requires it.
+  const dependants = restarts
+    .filter(({ staysDown, origin }) => staysDown && origin !== 'reboot')
+    .flatMap(({ unit }) => requiredBy(topologyAt(cluster, node), unit));
+  return restarts.filter(({ staysDown, unit }) => staysDown || dependants.some((name) => fits(unit, name)));
+};
+
 /** Forecasts the votes, the user impact and the risk of the changes on the scope's node. */
 export const forecastChanges = (scope: ForecastScope, changes: readonly PlannedChange[]): ActionCosts => {
   const restarts = changesOfKind(changes, 'restart');
@@ -407,7 +422,7 @@ export const forecastChanges = (scope: ForecastScope, changes: readonly PlannedC
   const costs = isRequestedStart
     ? forecastCosts(scope, 'start', changedUnits(starts))
     : forecastCosts(scope, 'restart', changedUnits(restarts));
-  const ends = [...changesOfKind(changes, 'stop', 'kill'), ...restarts.filter(({ staysDown }) => staysDown)];
+  const ends = [...changesOfKind(changes, 'stop', 'kill'), ...failingRestarts(scope, restarts)];
   const transition = ends.some(({ kind }) => kind === 'kill') ? 'kill' : 'stop';
   return withStopped(costs, forecastCosts(scope, transition, changedUnits(ends)));
 };

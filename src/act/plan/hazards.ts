@@ -111,7 +111,7 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const isDispensable =
       2 * healthyOthers > members.length || targetMember.verdict === 'down' || members.length === 1;
     if (healthyOthers === members.length - 1 && isDispensable) return [];
-    return `too few members of ${service.name} would be healthy, and they may need each other (a guess: they talk on port ${port})`;
+    return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };
 

@@ -54,14 +54,16 @@ export const stepLabel = ({ verb, targets, steps }: RolloutPlan, target: ActionT
 /** The status of a fix that has no step to run now, although the outage is not over. */
 export const RECOVERING = 'waiting for the cluster to recover';
 
-export const endedStepCount = ({ steps }: Rollout): number =>
-  steps.filter(({ state }) => state === 'ended').length;
-
 /**
- * Returns the number of the step that the rollout is at, from 1. Of parallel steps, the first unfinished one counts.
+ * Returns "1 of 4 done, 1 unsuccessful". The text has no step number, because parallel actions share a number in
+ * the confirmation.
  */
-export const currentStepNumber = (rollout: Rollout): number =>
-  Math.max(1, endedStepCount(rollout) + Number(rollout.steps.some(({ state }) => state === 'running')));
+export const actionCountText = ({ steps }: Rollout): string => {
+  const ended = steps.filter(({ state }) => state === 'ended');
+  const done = ended.filter(({ action }) => endedWell(action?.outcome)).length;
+  const unsuccessful = ended.length > done ? `, ${ended.length - done} unsuccessful` : '';
+  return `${done} of ${steps.length} done${unsuccessful}`;
+};
 
 /** Describes the running steps, as in "working on node02, then stopping". */
 const runningText = ({ plan, asked, steps, words }: Rollout): string => {

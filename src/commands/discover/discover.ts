@@ -8,6 +8,7 @@ import type { NodeEntry } from '../../config/schema.ts';
 import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
 import { configurationText, gapsIn, topologyText } from '../../discovery/write-files.ts';
+import { gapSentence } from '../../model/blind-spot.ts';
 import { UNNAMED } from '../../model/inventory.ts';
 import { shellQuote, withClusterFlags } from '../../model/text/shell-quote.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
@@ -62,7 +63,7 @@ const discover = async (context: CommandContext<typeof flags>): Promise<number> 
   if (stopped.aborted) return exitCode.ok;
   const advice = 'for the reason, run: plasmatop doctor';
   if (found === undefined) throw refusal('no node could be read over ssh', advice, exitCode.unavailable);
-  for (const gap of gapsIn(found)) stderr.write(`plasmatop: not found: ${gap}\n`);
+  for (const gap of gapsIn(found)) stderr.write(`plasmatop: ${gapSentence(gap)}\n`);
   for (const { name } of config.inventory.nodes) {
     if (found.nodes.some(({ node }) => node === name)) continue;
     const problem = `${name} could not be read, so the file lists no services for it`;

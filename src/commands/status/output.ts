@@ -2,7 +2,7 @@
 
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
-import { cluesOf, headlineClues } from '../../diagnose/clues/clues.ts';
+import { blamesChange, cluesOf, headlineClues } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { chainOf } from '../../diagnose/clues/evidence.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/diagnostics.ts';
@@ -147,15 +147,17 @@ const blindSpotLines = (cluster: Cluster): readonly string[] => {
  */
 export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   const { headline, inventory, topology, facts } = cluster;
+  const clues = headlineClues(cluster);
+  const hasLikelyChange = blamesChange(cluster, clues.slice(0, 2));
   const head = [
     ...(headline.here === undefined ? [] : [headline.here]),
-    `${inventory.cluster}: ${wholeSentence(headline)}`,
+    `${inventory.cluster}: ${wholeSentence(headline, hasLikelyChange)}`,
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
   if (headline.depth) head.push(`  limits ${headline.depth}`);
   if (headline.cause) head.push(`  ${(headline.causeLabel ?? 'note').padEnd(6)} ${headline.cause}`);
-  if (cluster.warnings.length > 0)
-    head.push(...headlineClues(cluster).map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
+  if (cluster.warnings.length > 0 || hasLikelyChange)
+    head.push(...clues.map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
   head.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));
   if (headline.remedy) head.push(`  next   ${headline.remedy}`);
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];

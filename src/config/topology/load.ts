@@ -1,6 +1,5 @@
 /** Reads a topology file: validates it against the schema, fills in derived values, and checks its references. */
 import type { Problem } from '../../model/problem.ts';
-import { sentenceList } from '../../model/text/durations.ts';
 import { isDispensable, isFolded } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Level, type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
@@ -33,30 +32,14 @@ const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['nam
   return levels;
 };
 
-/** More names than this are only counted. */
-const NAMED_MAX = 4;
-
-/** "needs db and cache": what the services of this level need of the level below. */
-const needsText = (number: number, services: readonly Service[]): string => {
-  const own = services.filter(({ level }) => level === number);
-  const names = services
-    .filter((other) => other.level === number - 1 && own.some((service) => dependsOn(service, other)))
-    .map(({ name }) => name);
-  const listed = names.length > NAMED_MAX ? [...names.slice(0, NAMED_MAX - 1), 'others'] : names;
-  return names.length === 0 ? 'needs other services' : `needs ${sentenceList(listed)}`;
-};
-
 export const SYSTEM: Level = {
   number: SYSTEM_LEVEL,
   title: 'Operating system',
   description: 'its own units',
 };
 
-const levelNamed = (number: number, services: readonly Service[]): Level => ({
-  number,
-  title: number === 1 ? 'Base' : needsText(number, services).replace('needs', 'Needs'),
-  description: number === 1 ? 'needs no other service' : needsText(number, services),
-});
+/** A level that no file describes has only a number, because its services may have nothing else in common. */
+const unnamedLevel = (number: number): Level => ({ number, title: '', description: '' });
 
 /** Defaults to the known impact of a cache, without which programs only work worse, if the file states no impact. */
 const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
@@ -101,7 +84,7 @@ const complete = (written: WrittenTopology): Topology => {
     levels: [
       ...[
         ...written.levels,
-        ...[...added].filter((number) => !isDescribed(number)).map((number) => levelNamed(number, services)),
+        ...[...added].filter((number) => !isDescribed(number)).map(unnamedLevel),
       ].toSorted((a, b) => a.number - b.number),
       // The operating system's level matters least, so it comes last.
       ...(services.some(isFolded) && !isDescribed(SYSTEM_LEVEL) && !added.has(SYSTEM_LEVEL) ? [SYSTEM] : []),

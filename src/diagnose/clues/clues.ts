@@ -152,6 +152,14 @@ export const blamesChange = (cluster: Cluster, clues: readonly Clue[]): boolean 
   return isOpen && clues.some(({ label, grade }) => label === 'change' && grade === 'inferred');
 };
 
+/** Says why no step is known, in agreement with the header; undefined if a definite cause was found. */
+export const noKnownStepText = (cluster: Cluster): string | undefined => {
+  if (!cluster.headline.isUnexplained) return undefined;
+  return blamesChange(cluster, headlineClues(cluster).slice(0, 2))
+    ? 'The likely cause is a recent change, which plasmatop cannot undo.'
+    : 'No cause was found, so no step is known. Read the logs.';
+};
+
 /** How many failing and how many healthy nodes are queried, so that the cost does not grow with the cluster. */
 const SAMPLE_NODES = 5;
 

@@ -47,7 +47,7 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
     return [{ ...common, priority: 'no-contact', summary, impact: OTHERS_MAY_SEE, overridesMatrix: true }];
   }
   const quorum = tightestQuorum(cluster);
-  const unknown = instanceCount === 0 ? '' : `: ${plural(instanceCount, 'instance')} unknown`;
+  const affected = instanceCount === 0 ? '' : `, which affects ${plural(instanceCount, 'instance')}`;
   const holds = quorum === undefined ? '' : ` Quorum holds, ${quorum.votes} of ${quorum.expected}.`;
   // The node was lost before its services could be discovered, and it may have been the only one to run some.
   const isUndiscovered = instanceCount === 0 && cluster.topology.isFound;
@@ -55,7 +55,7 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
     {
       ...common,
       summary: ({ subject }) =>
-        `${subject} ${nodes.length === 1 ? 'is' : 'are'} unreachable${unknown}.${holds}`,
+        `${subject} ${nodes.length === 1 ? 'is' : 'are'} unreachable${affected}.${holds}`,
       ...(isUndiscovered && {
         impact: 'The services there and the impact on users are not known.',
         overridesMatrix: true,

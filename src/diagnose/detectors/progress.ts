@@ -3,6 +3,7 @@
  * starting, data are missing or outdated, or the first checks are still under way.
  */
 
+import { gapSentence } from '../../model/blind-spot.ts';
 import type { ClusterHealth, InstanceState, Verdict } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -134,7 +135,7 @@ const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => 
     priority: 'no-data',
     summary: missingDataText(cluster, unread),
     overridesMatrix: true,
-    detail: unread.length > 0 && topology.missing ? `not found: ${topology.missing}` : undefined,
+    detail: unread.length > 0 && topology.missing ? gapSentence(topology.missing) : undefined,
   };
 };
 

@@ -49,7 +49,7 @@ const quorumLost = (title: string, members: readonly InstanceState[], quorum: Qu
 const twoLeaders = (title: string, nodes: readonly NodeName[], { primaries }: ServiceState): Description => ({
   priority: 'split-brain',
   summary: concurrentLeadersSentence(title, nodes, primaries?.isSplit),
-  impact: `Nothing has stopped, but the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
+  impact: `It counts as down, because the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
 });
 
 /** The most common reason of the instances, and only the nodes that have exactly this reason. */
@@ -57,6 +57,15 @@ const mainReasonOf = (instances: readonly InstanceState[]) => {
   const reason = commonReason(instances.map(steadyReason));
   const alike = instances.filter((instance) => reasonText(steadyReason(instance)) === reasonText(reason));
   return { reason, nodes: alike.map(({ node }) => node) };
+};
+
+/** Names the members outside `namedNodes`, with their reason if they share one; empty if there are none. */
+const otherMembersText = (members: readonly InstanceState[], namedNodes: readonly NodeName[]): string => {
+  const others = members.filter(({ node }) => !namedNodes.includes(node));
+  if (others.length === 0) return '';
+  const nodes = others.map(({ node }) => node);
+  const why = unanimous(others.map((member) => shortText(steadyReason(member))));
+  return ` It is also unavailable on ${onNodes(nodes, members.length)}${why ? `: ${why}` : ''}.`;
 };
 
 /** Describes a service of which no member serves its callers. */
@@ -88,7 +97,7 @@ const noMemberServes = (
   return {
     summary: ({ obstacle }) => {
       const nodes = obstacle === undefined ? alike : failing.map(({ node }) => node);
-      const rest = nodes.length < members.length ? ' The rest fails, too.' : '';
+      const rest = otherMembersText(members, nodes);
       return `${title} ${predicate} on ${onNodes(nodes, members.length)}: ${obstacle ?? why}.${rest}`;
     },
   };

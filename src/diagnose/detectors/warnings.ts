@@ -9,6 +9,7 @@ import { nodeTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
 import { lagText } from '../../facts/own-lag.ts';
 import { messageOf } from '../../logs/message.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { gapSentence } from '../../model/blind-spot.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { checkedContainer } from '../../model/inside.ts';
@@ -281,7 +282,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
       title: 'Discovery incomplete',
       condition: 'Discovery could not read the services of some node.',
     },
-    ({ topology }) => (topology.missing ? [`not found: ${topology.missing}`] : []),
+    ({ topology }) => (topology.missing ? [gapSentence(topology.missing)] : []),
   ),
   notice(
     {

@@ -168,7 +168,7 @@ export const judgeNode = (
   if (!reachable) {
     const text = power
       ? `${POWER[power]}: it refuses all connections, no systemd data yet`
-      : joined('unreachable', instances[0] && `${plural(instances.length, 'instance')} unknown`);
+      : joined('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
     const verdict = power === 'booting' ? 'starting' : 'down';
     return { verdict, reachable, reason: note(text), steps: [], hostFaults: [], ...(power && { power }) };
   }

@@ -52,6 +52,14 @@ export const peersWarning = ({ services, nodes }: Finding, cluster: Cluster): st
   return undefined;
 };
 
+/** Warns that a restart alone does not repair the instance's certificate; usually undefined. */
+const certificateWarning = (instance: InstanceState | undefined, { facts }: Cluster): string | undefined => {
+  const results = instance?.checks.map(({ id }) => facts.checks.get(id)?.last) ?? [];
+  return results.some((result) => result?.ok === false && result.failure.kind === 'tls-expired')
+    ? 'its certificate has expired, so this helps only if the file was renewed'
+    : undefined;
+};
+
 /** The one-line warning for a confirmation; usually undefined. Any node's shutdown counts, as it may cost a vote. */
 export const startWarning = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const { facts, nodes } = cluster;
@@ -63,6 +71,7 @@ export const startWarning = (plans: readonly Plan[], cluster: Cluster): string |
       const own = unitIn(facts.units.get(node), unit);
       const warning =
         reasonText(staysDownFor(cluster, node, unit)) ||
+        certificateWarning(instance, cluster) ||
         (instance?.unit?.unit === unit ? instanceWarning(instance) : restartWarning(own));
       return warning === undefined ? [] : [`${unitLabel(unit)} on ${node}: ${warning}`];
     }),

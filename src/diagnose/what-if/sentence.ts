@@ -6,10 +6,12 @@
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
-import type { Topology } from '../../model/topology.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
+import { isPrimaryLost } from '../health/check-verdict.ts';
 import { isWorse } from '../impact/capabilities.ts';
 import { asSentence, capabilitySentence, effectSentences, forUsers } from '../impact/user-impact.ts';
 import type { CapabilityChange, Cascade, QuorumChange, Stop, StopSeverity, WhatIf } from './model.ts';
@@ -28,16 +30,25 @@ export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly 
 
 type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
 
+const UNKNOWN_IMPACT = 'the impact on users is not known';
+
+/** Merges the sentences of several forecasts. Beside a known effect, only the remaining impact is unknown. */
+export const combinedImpact = (sentences: readonly string[]): readonly string[] => {
+  const known = sentences.filter((sentence) => sentence !== asSentence(`${UNKNOWN_IMPACT}.`));
+  const isMixed = known.length > 0 && known.length < sentences.length;
+  return isMixed ? [...known, 'There may be further effects.'] : sentences;
+};
+
 /** The text that replaces "no user impact" if there is no evidence for that claim. */
 export const unknownImpactText = (
   topology: Topology,
   { touched, isHarmless }: Evidence,
 ): string | undefined => {
   const undescribed = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
-  if (undescribed.length === 0) return isHarmless ? undefined : 'the impact on users is not known';
+  if (undescribed.length === 0) return isHarmless ? undefined : UNKNOWN_IMPACT;
   const serviceList =
     undescribed.length > MAX_NAMES ? plural(undescribed.length, 'service') : sentenceList(undescribed);
-  return `the impact on users is not known${undescribed.length === touched.length ? '' : ` for ${serviceList}`}`;
+  return `${UNKNOWN_IMPACT}${undescribed.length === touched.length ? '' : ` for ${serviceList}`}`;
 };
 
 /** The text for a forecast without losses: "No user impact.", or that the impact is not known. */
@@ -110,9 +121,25 @@ const remainingText = (topology: Topology, { quorums, stop, during }: StopEffect
   return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} instances remain`;
 };
 
-/** "No IAM would be left." */
-const lostServicesText = (topology: Topology, { gone }: StopEffects): string =>
-  `No ${sentenceList(gone.map((name) => serviceTitle(topology, name)))} would be left.`;
+/** "No IAM would be left." A lost service of which some instances keep running gets a sentence of its own. */
+const lostServicesText = (topology: Topology, { gone, during }: StopEffects): string => {
+  const { stopped, standby, running } = Object.groupBy(gone, (name) => {
+    const members = membersOf(during, name).map((one) => ({
+      ...one,
+      unreachable: isOutOfReach(during, one.node),
+    }));
+    if (isPrimaryLost(members)) return 'standby';
+    return members.some(({ unit, unreachable }) => !unreachable && isUp(unit)) ? 'running' : 'stopped';
+  });
+  const titlesOf = (names: readonly ServiceName[]) => names.map((name) => serviceTitle(topology, name));
+  return [
+    stopped && `No ${sentenceList(titlesOf(stopped), 'or')} would be left.`,
+    standby && `${sentenceList(titlesOf(standby))} would have a standby, but no primary.`,
+    running && `${sentenceList(titlesOf(running))} would keep running, but could not serve requests.`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+};
 
 const harmText = (topology: Topology, forecast: StopEffects): string => {
   const [quorum] = brokenQuorums(forecast);

@@ -49,12 +49,7 @@ const groupRuns = <Item>(
     return groups;
   });
 
-/** The name of a file comes before its directory, because a narrow screen clips the end. */
-const rowText = (change: Change): string => {
-  if (change.kind !== 'file') return changeText(change);
-  const slash = change.path.lastIndexOf('/');
-  return `${change.path.slice(slash + 1)} in ${change.path.slice(0, slash)}`;
-};
+const rowText = (change: Change): string => (change.kind === 'file' ? change.path : changeText(change));
 
 const burstsOn = (node: NodeName, changes: readonly Change[]) =>
   groupRuns(

@@ -142,7 +142,7 @@ const searchNode = async (
     (/(?!\p{ASCII})\p{Cased}/u.test(search.pattern) ? tolerant.trouble : undefined) ??
     (files?.hasFailed ? FILES_FAILED : undefined) ??
     (files?.unreadable
-      ? { detail: `no permission to read ${files.unreadable}`, remedy: 'let adm read it' }
+      ? { detail: `no permission to read ${files.unreadable}`, remedy: 'let the ssh account read it' }
       : undefined);
   if (signal.aborted) return;
   // Any unit matches here, so its name comes from the node and must be sanitised.

@@ -3,6 +3,7 @@
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { hasProvedStep } from '../../act/plan/fix-steps.ts';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
+import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { Stop } from '../../diagnose/what-if/model.ts';
 import type { Verb } from '../../model/action.ts';
@@ -86,9 +87,8 @@ export const stepRequest = (state: AppState): PlanRequest | string => {
 
 /** Checks that a fix would do something. This uses the live cluster, even while the screen is paused. */
 export const needsFix = ({ cluster }: AppState): true | string => {
-  const answer = hasProvedStep(cluster);
+  const answer = hasProvedStep(cluster) ?? noKnownStepText(cluster);
   if (answer !== undefined) return answer;
-  if (cluster.headline.isUnexplained) return 'no cause was found, so no step is known to help';
   return cluster.verdict === 'ok'
     ? 'nothing is broken'
     : 'No automatic fix is available. {next-steps} shows why.';

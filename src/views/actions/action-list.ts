@@ -1,6 +1,6 @@
 /** Sums up a rollout in one line, for the status bar and the title of its page. */
 
-import { endedStepCount, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
+import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { formatProgress } from '../../model/text/durations.ts';
@@ -9,12 +9,12 @@ import { selectedRollout } from '../../state/rows.ts';
 import type { AppState } from '../../state/state.ts';
 import { rolloutTone, rolloutVerdict } from '../verdict-words.ts';
 
-/** Returns "0:24 of about 0:30" for a single action, or "1 of 3 finished" for several steps; empty if there is no progress to show. */
+/** Returns "0:24 of about 0:30" for a single action, or "1 of 3 done" for several steps; empty if there is no progress to show. */
 const progressText = (rollout: Rollout, nowMs: number): string => {
-  const { plan, state, steps, startedAtMs } = rollout;
+  const { plan, state, startedAtMs } = rollout;
   const single = singleActionOf(rollout);
   if (state === 'done' || single?.phase === 'waiting') return '';
-  if (single === undefined) return `${endedStepCount(rollout)} of ${steps.length} finished`;
+  if (single === undefined) return actionCountText(rollout);
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 

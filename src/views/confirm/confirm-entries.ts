@@ -12,6 +12,7 @@ import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { saferThan, saferThanAll } from '../../diagnose/steps/alternatives.ts';
 import { skippedText, startLimitWarning, startWarning } from '../../diagnose/steps/start-warnings.ts';
+import { combinedImpact } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
@@ -39,12 +40,15 @@ type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'update'>;
 /** A service with more units than this gives only their number, because the names would fill a small screen. */
 const UNITS_NAMED_MAX = 3;
 
-/** "3 votes now, 2 meanwhile and 3 afterwards". A number that stays the same is left out. */
+/**
+ * "3 votes now, 2 during the action and 3 afterwards". A number that stays the same is left out. A vote that is missing
+ * now is not promised, because its cause may outlast a restart.
+ */
 const votesText = ({ now, during, after }: QuorumForecast): string =>
   sentenceList([
     `${plural(now, 'vote')} now`,
-    ...(during === now || during === after ? [] : [`${during} meanwhile`]),
-    ...(after === now && during === now ? [] : [`${after} afterwards`]),
+    ...(during === now || during === after ? [] : [`${during} during the action`]),
+    ...(after === now && during === now ? [] : [`${after} ${after > now ? 'if this helps' : 'afterwards'}`]),
   ]);
 
 const outlookOf = ({ needed, now, after, breaks, doubt }: QuorumForecast): string => {
@@ -53,7 +57,7 @@ const outlookOf = ({ needed, now, after, breaks, doubt }: QuorumForecast): strin
   return breaks ? 'LOST' : 'holds';
 };
 
-/** "holds for chainfire: 3 votes now, 2 meanwhile and 3 afterwards; 2 needed". */
+/** "holds for chainfire: 3 votes now, 2 during the action and 3 afterwards; 2 needed". */
 export const forecastEntry = (forecast: QuorumForecast, names = forecast.service): Omit<Entry, 'label'> => {
   const { needed, now, during, breaks, doubt, away = [] } = forecast;
   const isUnsure = doubt !== undefined && !breaks;
@@ -149,7 +153,7 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
 
 /** "No impact" is stated only for a healthy cluster with described capabilities, and a plan without a risk. */
 const usersEntries = (plan: Pick<Plan, 'users' | 'risk' | 'quorum'>, cluster: Cluster): readonly Entry[] => {
-  if (plan.users.length > 0) return listed('users', plan.users, 'flag');
+  if (plan.users.length > 0) return listed('users', combinedImpact(plan.users), 'flag');
   if (isQuorumAtStake(plan))
     return plainWhen('users', 'The impact is not known, because the quorum may be lost.', 'flag');
   const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;

@@ -66,7 +66,7 @@ const waitText = ({ ui: { dialog, unreadable } }: AppState): string => {
   if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
   if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.typed ?? '')) return 'after the name';
-  return unreadable === undefined ? 'in a moment' : 'after the last page';
+  return unreadable === undefined ? 'unlocks shortly' : 'after the last page';
 };
 
 /** Returns as many keys as fit into `columns`, with those in `ALWAYS_NAMED` last. */

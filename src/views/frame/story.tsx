@@ -2,7 +2,7 @@
 
 import { Box } from 'ink';
 import type { PropsWithChildren } from 'react';
-import { currentStepNumber } from '../../act/plan/rollout-text.ts';
+import { actionCountText } from '../../act/plan/rollout-text.ts';
 import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
 import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import { startText } from '../../diagnose/steps/proposal.ts';
@@ -154,7 +154,7 @@ const Acting = ({ rollout }: { readonly rollout: Rollout }) => {
   const doing = single
     ? `${verbs[displayedVerb(single)].doing} ${targetPhrase(single.target)}`
     : rolloutDoing(topology, plan);
-  const step = steps.length > 1 ? `step ${currentStepNumber(rollout)} of ${steps.length}, ` : '';
+  const step = steps.length > 1 ? `${actionCountText(rollout)}, ` : '';
   return (
     <>
       <Progress verdict="starting" share={Math.min(0.95, elapsedMs / (plan.expectedMs || Infinity))}>

@@ -34,8 +34,10 @@ const followFlag = (logs: LogsState): LogFlag => {
   if (logs.mode === 'search') {
     const read = states.filter((state) => state === 'read').length;
     if (isRead) return { text: states.length === 0 ? '' : plural(foundIn(logs), 'line'), tone: 'strong' };
-    const doing = states.includes('opening') ? 'searching,' : `${plural(foundIn(logs), 'line')},`;
-    return { text: `${doing} ${read} of ${states.length} read`, tone: 'degraded' };
+    const searching = states.filter((state) => state === 'opening').length;
+    const progress = searching > 0 ? `searching on ${searching}` : `incomplete on ${states.length - read}`;
+    const text = `${plural(foundIn(logs), 'line')}, ${progress} of ${plural(states.length, 'node')}`;
+    return { text, tone: 'degraded' };
   }
   if (logs.held !== undefined && !isRead) {
     return { text: newLines > 0 ? `paused, ${newLines} new` : 'paused', tone: 'degraded' };

@@ -8,8 +8,7 @@ import { selectedRow } from '../../state/rows.ts';
 import { follow } from '../../state/selection.ts';
 import { type ResourceId, topFrame } from '../../state/state.ts';
 import { Area, Bar, Region, Stack } from './boxes.tsx';
-import { KeyHint } from './key-hint.tsx';
-import { Cell, Label } from './text.tsx';
+import { Cell, Label, Span } from './text.tsx';
 
 /** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
 export const ListRow = ({ isSelected, children }: PropsWithChildren<{ readonly isSelected: boolean }>) => {
@@ -83,17 +82,14 @@ export const List = <Item,>(props: ListProps<Item>) =>
 export const EmptyList = ({ children }: { readonly children: string }) => {
   const filter = useSelector(({ ui }) => ui.filter.text);
   const filterKey = useKeyLabel('filter');
+  const dropKey = useKeyLabel('text-drop');
   return (
     <Stack paddingTop={1} paddingLeft={3}>
       {filter !== '' ? <Label>No row matches "{filter}".</Label> : <Label>{children}</Label>}
-      {filter !== '' && filterKey !== undefined && (
+      {filter !== '' && filterKey !== undefined && dropKey !== undefined && (
         <Label>
-          <KeyHint command="filter" tone="plain">
-            then
-          </KeyHint>{' '}
-          <KeyHint command="text-drop" tone="plain">
-            clears the filter.
-          </KeyHint>
+          To clear the filter, press <Span tone="key" text={filterKey} /> and then{' '}
+          <Span tone="key" text={dropKey} />.
         </Label>
       )}
     </Stack>

@@ -1,6 +1,7 @@
 /** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
 
 import { Box, Spacer } from 'ink';
+import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -63,8 +64,10 @@ const canFix = (state: AppState): boolean =>
   liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
 
 const noStepsText = (state: AppState): string => {
-  const { causes, verdict, headline } = shown(state).cluster;
-  if (headline.isUnexplained) return 'No cause was found, so no step is known. Read the logs.';
+  const { cluster } = shown(state);
+  const { causes, verdict } = cluster;
+  const unexplained = noKnownStepText(cluster);
+  if (unexplained !== undefined) return unexplained;
   if (causes.length > 0) return 'No step is needed now. Wait for the recovery.';
   if (verdict === 'starting')
     return 'The cluster is still starting. Anything that takes too long will be listed here.';

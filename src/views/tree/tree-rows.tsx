@@ -123,7 +123,8 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
 
 const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
   const { instance } = row;
-  const { verdict, raft, reason } = instance;
+  const { raft, reason } = instance;
+  const verdict = shownVerdict(instance, useCluster());
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
@@ -136,7 +137,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         width={columns.name}
       />
       <Mark
-        verdict={shownVerdict(instance, useCluster())}
+        verdict={verdict}
         label={columns.state > 1 ? verdict : ''}
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}

@@ -28,7 +28,7 @@ export const toneOf = (verdict: Verdict): Tone =>
 
 /** The level of the operating system is listed last, so its number would confuse and is omitted. */
 export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
-  number === SYSTEM_LEVEL ? title : `Level ${number}${separator}${title}`;
+  number === SYSTEM_LEVEL ? title : `Level ${number}${title && separator}${title}`;
 
 /** Verdicts are padded to this width, so that the reasons are aligned. */
 const WORD_COLUMNS = 8;

@@ -137,7 +137,7 @@ it('checks a site only on the nodes that serve it, and says that its authority i
     ['node01', 'node02'].map((node) => checksOn(one, node).length),
   );
   expect(counts).toEqual([1, 0]);
-  expect(topology.missing).toContain(SITE);
+  expect(topology.missing).toContain(`a trusted CA for the certificate of ${SITE}. If your own CA`);
 });
 
 it('does not accept an unknown authority for a site that was trusted earlier', async () => {

@@ -13,7 +13,7 @@ describe('an action', () => {
     const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(pattern`^${restartTitle('chainfire', 'node02')}\n`);
-    expect(stdout).toMatch(/^ {2}quorum +holds for chainfire and flaredb: 3 votes now, 2 meanwhile/m);
+    expect(stdout).toMatch(/^ {2}quorum +holds for chainfire and flaredb: 3 votes now, 2 during the action/m);
     expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
     expect(stdout).toMatch(/^ {2}effect +flaredb, .*iam/m);
     expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
@@ -120,7 +120,7 @@ describe('an action', () => {
     const restart = ['restart', 'chainfire@node02'];
     expect(await cluster.run(...restart, '--yes')).toEqual({
       exitCode: 77,
-      stdout: expect.stringContaining('LOST for chainfire and flaredb: 2 votes now, 1 meanwhile'),
+      stdout: expect.stringContaining('LOST for chainfire and flaredb: 2 votes now, 1 during the action'),
       stderr: expect.stringMatching(/--yes is not enough.*\n.*add --confirm chainfire/),
     });
     const other = await cluster.run(...restart, '--confirm', 'iam', '--json');

@@ -191,7 +191,9 @@ describe('a quorum', () => {
     expect(touched(state)).toMatchObject({
       configuration: ['at-risk', `chainfire: ${TWO_LEADERS}, node01 and node02`],
     });
-    expect(state.headline.users).toBe('Nothing has stopped, but the two sides may accept different changes.');
+    expect(state.headline.users).toBe(
+      'It counts as down, because the two sides may accept different changes.',
+    );
   });
 
   test('is at risk, but still works, when every member claims to lead', () => {

@@ -297,7 +297,9 @@ describe('stores of files and indexes', () => {
     const ports = [{ port: 3901, name: 'peers' }];
     const world = clusterOf(6, serviceOf('garage', ['health'], { ports }));
     const short = await polled(world, { garage: ['refused'] });
-    expect(hazardsOfRestart(short, 'garage', 'node02')).toEqual([expect.stringContaining('too few members')]);
+    expect(hazardsOfRestart(short, 'garage', 'node02')).toEqual([
+      expect.stringContaining('may need a quorum'),
+    ]);
   });
 });
 
@@ -305,7 +307,7 @@ describe("one node's reason is not given to another", () => {
   it('if they are down', async () => {
     const world = clusterOf(3, serviceOf('garage', ['health'], { quorum: undefined }));
     expect(told(await polled(world, { garage: ['refused', 'refused', 'timeout'] }))[0]).toBe(
-      `down: ${downSentence('Garage', 'node01 and node02', 'refused')} The rest fails, too.`,
+      `down: ${downSentence('Garage', 'node01 and node02', 'refused')} It is also unavailable on node03: node unreachable.`,
     );
   });
 

@@ -1,7 +1,8 @@
 /** Tests how slow and failing requests are traced to a wait, a limit, an error or a change. */
 
 import { describe, expect, it } from 'vitest';
-import { blamesChange, headlineClues } from '../../../src/diagnose/clues/clues.ts';
+import { statusText } from '../../../src/commands/status/output.ts';
+import { blamesChange, headlineClues, noKnownStepText } from '../../../src/diagnose/clues/clues.ts';
 import { chainThrough } from '../../../src/diagnose/clues/evidence.ts';
 import { evidenceName } from '../../../src/diagnose/reasons/cause-text.ts';
 import { suspectUnitsOn } from '../../../src/diagnose/signals/waits.ts';
@@ -223,6 +224,10 @@ it.each([
     const cluster = judged(seen(worldWith([requests]), [changed('node01', []), changed('node02', paths)]));
     const clues = headlineClues(cluster);
     expect([clues[0]?.text, blamesChange(cluster, clues)]).toEqual([text, isLikely]);
+    expect(noKnownStepText(cluster)).toContain(isLikely ? 'The likely cause' : 'No cause');
+    expect(statusText(cluster)).toMatch(
+      isLikely ? /the change below.*change config.ini/su : /No cause found/u,
+    );
   },
 );
 

@@ -203,7 +203,7 @@ it('says that health is not known where this host does not know the CA', () => {
   const check = { check: { id: 'port', kind: 'tcp', port: 443 }, source: '', isUntrusted: true } as const;
   const checks = new Map(['api', 'web'].map((name) => [name, [check]]));
   const { topology } = describeCluster({ draft: draftOf(nodes), nodes, checks, silent: [] });
-  expect(topology.missing).toBe('the health of api and 1 more: set tls.ca to the CA of their certificates');
+  expect(topology.missing).toBe('the health of api and 1 more. Set tls.ca to the CA of their certificates');
 });
 
 it('knows software by the program that runs, whatever its unit is called', () => {

@@ -87,8 +87,8 @@ describe('cluster events', () => {
   test('report an unreachable node once, and its return once', () => {
     const gone = rounds(healthy(), 2, unreachable);
     expect(said(between(healthy(), gone))).toEqual([
-      'node02 ok → down: unreachable, 9 instances unknown',
-      `cluster ok → degraded: ${unreachableNode('node02')}: 9 instances unknown. Quorum holds, 2 of 3.`,
+      'node02 ok → down: unreachable, 9 instances affected',
+      `cluster ok → degraded: ${unreachableNode('node02')}, which affects 9 instances. Quorum holds, 2 of 3.`,
     ]);
     const back = rounds(gone, 1, (target, atMs) =>
       target.instance === 'iam@node02' ? pass(target, atMs, { status: 'unhealthy' }) : undefined,

@@ -74,8 +74,8 @@ describe('a confirmation', () => {
     const { text, press } = mount(createStoreFrom(asked('healthy', RESTART).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
       'users   No impact is expected.',
-      'quorum  holds for chainfire and flaredb: 3 votes now, 2 meanwhile and 3',
-      '        afterwards; 2 needed',
+      'quorum  holds for chainfire and flaredb: 3 votes now, 2 during the action',
+      '        and 3 afterwards; 2 needed',
       'effect  flaredb, iam and 3 boot steps restart, too. It takes about 30 s.',
       'runs    node01$ sudo -n systemctl restart -- chainfire.service',
     ]);
@@ -166,7 +166,7 @@ describe('a confirmation', () => {
     expect(sayDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
       `users, ${CONTROL_PLANE_FAILS}`,
-      expect.stringMatching(/^quorum, LOST for chainfire and flaredb: 2 votes now, 1 meanwhile/u),
+      expect.stringMatching(/^quorum, LOST for chainfire and flaredb: 2 votes now, 1 during the action/u),
       expect.stringMatching(/^effect, flaredb, /u),
       'state, ok, leader',
       expect.stringMatching(/^first, ssh node01 .* iam-initial-setup\.service$/u),

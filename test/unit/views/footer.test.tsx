@@ -35,7 +35,7 @@ it('shows the key for yes from the start, although it does not work at once', ()
   const store = sampleStore('healthy');
   withPlanner(store);
   for (const key of ['l', 'j', 'r']) press(store, [key]);
-  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y in a moment/u);
+  for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y unlocks shortly/u);
   store.dispatch({ kind: 'quiet' });
   for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y yes/u);
 });

@@ -23,6 +23,6 @@ it('needs the name to restart a member while the peer port of another one is clo
   );
   expect(await onHost('node03', 'ss', '-Hltn', 'sport', ':2380')).toContain('127.0.0.1:2380');
   const { exitCode, stdout } = await operator.run('restart', 'store@node01', '--yes');
-  expect(plain(stdout)).toContain('too few members of store would be healthy');
+  expect(plain(stdout)).toContain('store may stop working without this instance');
   expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: 77, audit: [] });
 });

@@ -33,7 +33,7 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   );
   await screen.press(...'node03');
   await sayYes(screen);
-  expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 meanwhile/);
+  expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 during the action/);
   const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
   const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
   for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);

@@ -58,7 +58,7 @@ test.each([
   expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
     typed: 'db',
     hazards: [
-      'too few members of db would be healthy, and they may need each other (a guess: they talk on port 4567)',
+      'db may stop working without this instance: its instances connect to each other on port 4567, so they may need a quorum or a primary',
     ],
   });
 });

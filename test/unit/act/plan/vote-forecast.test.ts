@@ -4,6 +4,7 @@ import { stringify } from 'yaml';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { WrittenCheck } from '../../../../src/config/topology/schema.ts';
+import { startWarning } from '../../../../src/diagnose/steps/start-warnings.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import { fieldsOf } from '../../../../src/model/checks/kinds.ts';
@@ -17,6 +18,7 @@ import {
   judged,
   looked,
   rounds,
+  seen,
   unit,
   type World,
   worldOf,
@@ -153,7 +155,7 @@ describe('the guard assumes the worst', () => {
 
   it('where only a port is checked', () => {
     expect(doubtOf(plan(groupOf(PORT, [{}, {}, {}])))).toBe(
-      'NOT SURE for db: 3 votes now, 2 meanwhile and 3 afterwards; 2 needed; no check reports the voting members',
+      'NOT SURE for db: 3 votes now, 2 during the action and 3 afterwards; 2 needed; no check reports the voting members',
     );
   });
 
@@ -197,4 +199,19 @@ describe('a member that runs and tells no role, beside one that works and one th
   it.each(['node01', 'node02'])('makes a restart of %s a risk where only health tells', (node) => {
     expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({ typed: 'db' });
   });
+});
+
+it('does not promise that a restart brings back the vote of a member whose certificate has expired', () => {
+  const members = [{}, {}, {}];
+  const world = rounds(groupOf(PAGE, members), 5, (target, atMs) =>
+    target.node === 'node02' ? fail(atMs, 'tls-expired') : answering(members)(target, atMs),
+  );
+  const restart = plan(
+    seen(world, [{ kind: 'link', node: 'node02', link: { state: 'up', sinceMs: world.nowMs } }]),
+  );
+  expect(restart.refusals).toEqual([]);
+  expect(restart.quorum.map((one) => forecastEntry(one).text)).toEqual([
+    expect.stringContaining('2 votes now and 3 if this helps'),
+  ]);
+  expect(startWarning([restart], judged(world))).toContain('helps only if the file was renewed');
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { currentStepNumber } from '../../../../src/act/plan/rollout-text.ts';
+import { actionCountText } from '../../../../src/act/plan/rollout-text.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { Rollout } from '../../../../src/model/rollout.ts';
 import { cases } from '../../../helpers/cases.ts';
@@ -151,16 +151,16 @@ describe('a rollout of one', () => {
   });
 });
 
-describe('the number of the current step', () => {
-  it('begins at 1 when several steps start together, and never falls', async () => {
+describe('the count of finished actions', () => {
+  it('begins at 0 when several steps start together, and never falls', async () => {
     const cluster = rolling({ nodes: 5 });
     await cluster.rollouts.execute(cluster.plan(2));
     const twoRunning = cluster.told.find(({ steps }) => steps[1]?.state === 'running');
     expect(twoRunning?.steps[0]?.state).toBe('running');
-    expect(twoRunning && currentStepNumber(twoRunning)).toBe(1);
-    const numbers = cluster.told.map(currentStepNumber);
+    expect(twoRunning && actionCountText(twoRunning)).toBe('0 of 5 done');
+    const numbers = cluster.told.map(actionCountText);
     expect(numbers).toEqual(numbers.toSorted());
-    expect(numbers.at(-1)).toBe(5);
+    expect(numbers.at(-1)).toBe('5 of 5 done');
   });
 });
 

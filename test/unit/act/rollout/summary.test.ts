@@ -1,7 +1,7 @@
 /** Tests the texts that describe a rollout while it runs and when it has ended. */
 import { describe, expect, it } from 'vitest';
 import {
-  currentStepNumber,
+  actionCountText,
   RECOVERING,
   rolloutName,
   rolloutText,
@@ -54,19 +54,26 @@ describe('the name of a rollout', () => {
 });
 
 describe('the progress of a rollout', () => {
-  it.each<[string, number, Parameters<typeof rolloutAt>[1][], Partial<Rollout>]>([
-    ['starting', 1, [], {}],
-    ['working on node02', 2, ['failed', 'running'], {}],
-    ['working on node01, node02, node03', 1, ['running', 'running', 'running'], {}],
-    ['working on 4 steps', 1, ['running', 'running', 'running', 'running'], {}],
-    ['working on node01, then pausing', 1, ['running'], { asked: 'pause' }],
-    ['working on node01, then stopping; a remark', 1, ['running'], { asked: 'abort', words: 'a remark' }],
-    ['node03 is next, waiting', 2, ['succeeded', 'succeeded'], { state: 'gate', words: 'waiting' }],
-    [RECOVERING, 1, ['succeeded'], { state: 'gate', words: RECOVERING }],
-    ['paused', 1, ['succeeded'], { state: 'paused', words: 'paused' }],
-  ])('is "%s" at step %d', (text, number, progress, more) => {
+  it.each<[string, Parameters<typeof rolloutAt>[1][], Partial<Rollout>]>([
+    ['starting', [], {}],
+    ['working on node02', ['failed', 'running'], {}],
+    ['working on node01, node02, node03', ['running', 'running', 'running'], {}],
+    ['working on 4 steps', ['running', 'running', 'running', 'running'], {}],
+    ['working on node01, then pausing', ['running'], { asked: 'pause' }],
+    ['working on node01, then stopping; a remark', ['running'], { asked: 'abort', words: 'a remark' }],
+    ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', words: 'waiting' }],
+    [RECOVERING, ['succeeded'], { state: 'gate', words: RECOVERING }],
+    ['paused', ['succeeded'], { state: 'paused', words: 'paused' }],
+  ])('is "%s"', (text, progress, more) => {
     const rollout = { ...rolloutAt(restart, ...progress), ...more };
-    expect([rolloutText(rollout), currentStepNumber(rollout)]).toEqual([text, number]);
+    expect(rolloutText(rollout)).toBe(text);
+  });
+
+  it('counts only the successful actions as done', () => {
+    expect(actionCountText(rolloutAt(restart, 'running', 'running'))).toBe('0 of 6 done');
+    expect(actionCountText(rolloutAt(restart, 'succeeded', 'failed', 'running'))).toBe(
+      '1 of 6 done, 1 unsuccessful',
+    );
   });
 
   it('names a step of a fix that has not helped', () => {

@@ -150,7 +150,7 @@ describe('nodes that share a tag', () => {
     const state = judged(rounds(racks(), 3, darkOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', shared: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
-      'Both nodes of r07 are unreachable: 18 instances unknown. Quorum holds, 4 of 6.',
+      'Both nodes of r07 are unreachable, which affects 18 instances. Quorum holds, 4 of 6.',
     );
     expect(state.headline.cause).toMatch(
       /^both nodes of r07 · no answer to any check, changed within 2 s · /u,

@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
 import { promotionHazard } from '../../../../src/diagnose/steps/promotion.ts';
+import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { Program, TitleReading } from '../../../../src/model/inside.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../shop.ts';
-import { instanceIn, judged, looked, seen, unit, type World, worldOf } from '../world.ts';
+import { instanceIn, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
 
 const DB = 'postgresql@17-main.service';
 const topology = topologyOf(`name: t\nservices: [{ name: db, unit: ${DB}, replication: async }]`);
@@ -110,4 +111,23 @@ test.each([
 ])('a unit that ends with exit code %i counts as %s', (exitCode, kind) => {
   const world = pair([{ role: 'leader' }, { ...KILLED, exitHow: 1, exitCode }]);
   expect(judged(world).causes.map((cause) => cause.kind)).toEqual([kind]);
+});
+
+test('the forecast for a stop of the primary says that the standby remains', () => {
+  const cluster = judged(healthy);
+  expect(whatIf(cluster, { kind: 'instance', service: 'db', node: 'node01' }).sentence).toMatch(
+    /^db would have a standby, but no primary/u,
+  );
+  expect(whatIf(cluster, { kind: 'service', service: 'db' }).sentence).toMatch(/^No db would be left/u);
+});
+
+test('the forecast tells a stopped service from a dependant that keeps running', () => {
+  const withWeb = topologyOf(`name: t
+services:
+  - { name: db, unit: db.service }
+  - { name: web, unit: web.service, needs: [db], checks: [{ id: page, kind: http, port: 80 }] }`);
+  const world = looked(rounds(worldOf(1, undefined, withWeb), 3), 'node01', [unit('db'), unit('web')]);
+  expect(whatIf(judged(world), { kind: 'service', service: 'db' }).sentence).toContain(
+    'No db would be left. web would keep running, but could not serve requests.',
+  );
 });

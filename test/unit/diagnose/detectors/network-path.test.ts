@@ -303,7 +303,7 @@ describe('events', () => {
 
   test('report the change from slow to unreachable', () => {
     expect(reported(during, rounds(during, 8, lateOn('node02')))).toEqual([
-      'node02 down unreachable, 9 instances unknown',
+      'node02 down unreachable, 9 instances affected',
     ]);
   });
 });

@@ -130,7 +130,7 @@ describe('the headline', () => {
     expect(headline(rounds(healthy(), 8, darkOn('node02')))).toEqual({
       causeLabel: 'cause',
       verdict: 'degraded',
-      sentence: 'node02 is unreachable: 9 instances unknown. Quorum holds, 2 of 3.',
+      sentence: 'node02 is unreachable, which affects 9 instances. Quorum holds, 2 of 3.',
       users: 'Pods are degraded. One more failure loses the Chainfire or FlareDB quorum.',
       cause: 'node02 · no answer to any check · first seen 12 s ago',
     });
@@ -141,7 +141,7 @@ describe('the headline', () => {
     const world = rounds(rounds(worldOf(3, ['plasmavmc', 'novanet']), 3), 2, darkOn('node02'));
     expect(headline(world)).toMatchObject({
       verdict: 'degraded',
-      sentence: 'node02 is unreachable: 2 instances unknown.',
+      sentence: 'node02 is unreachable, which affects 2 instances.',
     });
     expect(judged(world).services.get('novanet')).toMatchObject({
       verdict: 'degraded',

@@ -90,7 +90,7 @@ describe('a node of which no service was found', () => {
       causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'It is not known yet what runs on head.',
-      cause: 'not found: the services of head',
+      cause: 'Could not find the services of head.',
     });
   });
 });

@@ -374,7 +374,7 @@ describe('an unknown instance', () => {
     expect(judged(unreachable).nodes.get('node02')).toMatchObject({
       verdict: 'down',
       reachable: false,
-      reason: saying('unreachable, 9 instances unknown'),
+      reason: saying('unreachable, 9 instances affected'),
     });
   });
 

@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
+import { combinedImpact } from '../../../../src/diagnose/what-if/sentence.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
 import type { Verb } from '../../../../src/model/action.ts';
@@ -187,8 +188,17 @@ describe('the question before an action', () => {
   });
 
   test('does not claim that users No impact is expected where the impact is not described', () => {
-    expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['the impact on users is not known']);
-    expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['the impact on users is not known']);
-    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['the impact on users is not known']);
+    expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['The impact on users is not known.']);
+    expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['The impact on users is not known.']);
+    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['The impact on users is not known.']);
+  });
+
+  test('does not call the impact unknown beside a known effect of another step', () => {
+    const { users } = asked(PLAIN, 'restart', 'carts');
+    expect(combinedImpact(users)).toEqual(users);
+    expect(combinedImpact([...users, 'PHP is degraded.'])).toEqual([
+      'PHP is degraded.',
+      'There may be further effects.',
+    ]);
   });
 });

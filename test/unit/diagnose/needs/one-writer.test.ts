@@ -64,7 +64,7 @@ describe('a database with one writer', () => {
 
   it('may have a leader that this host does not reach', () => {
     const { headline, services } = judgedWhen(20, { node01: 'dark' });
-    expect(headline.sentence).toBe(`${unreachableNode('node01')}: 1 instance unknown.`);
+    expect(headline.sentence).toBe(`${unreachableNode('node01')}, which affects 1 instance.`);
     expect(headline.users).toBe('It is not known here whether db has a leader.');
     expect(services.get('db')?.quorum?.standing).toBe('unknown');
   });

@@ -462,7 +462,7 @@ const NODES: readonly Situation[] = [
       wait(60);
     },
     causes: ['unreachable node02'],
-    sentence: `${unreachableNode('node02')}: 9 instances unknown. Quorum holds, 2 of 3.`,
+    sentence: `${unreachableNode('node02')}, which affects 9 instances. Quorum holds, 2 of 3.`,
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
@@ -597,7 +597,7 @@ const PATHS: readonly Situation[] = [
       wait(30);
     },
     causes: ['unreachable node02'],
-    sentence: `${unreachableNode('node02')}: 9 instances unknown. Quorum holds, 2 of 3.`,
+    sentence: `${unreachableNode('node02')}, which affects 9 instances. Quorum holds, 2 of 3.`,
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {

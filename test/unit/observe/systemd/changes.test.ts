@@ -161,3 +161,9 @@ it('names a person only if root or that account wrote the line', async () => {
   expect(await actsWith(passwd)).toEqual(['own.service', 'by-root.service']);
   expect(await actsWith('')).toEqual(['by-root.service']);
 });
+
+it('names a changed file by its path', () => {
+  const changes = [{ kind: 'file', path: '/etc/chrony/chrony.conf', atMs: nowMs } as const];
+  const [row] = changeEvents(new Map([['a', { atMs: nowMs, hasJournal: true, changes }]]));
+  expect(row?.reason).toBe('/etc/chrony/chrony.conf');
+});

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rolloutOfOne } from '../../../../src/model/actions/rollouts.ts';
+import { isAnswerable } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
@@ -92,10 +93,17 @@ describe('the confirmation', () => {
     expect(ran(effects)).toBe(false);
   });
 
+  it('does not blame the operator for an early yes while the nodes are being checked', () => {
+    const { dialog } = asked('healthy').store.getState().ui;
+    expect(isAnswerable({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
+      'still being checked',
+    );
+  });
+
   it('runs the action on Ctrl-Y, but only after a pause in typing', () => {
     const { store, effects } = asked('healthy');
     press(store, ['ctrl-y']);
-    expect(store.getState().ui.notice?.text).toContain('too fast');
+    expect(store.getState().ui.notice?.text).toContain('too early');
     expect(ran(effects)).toBe(false);
     store.dispatch({ kind: 'quiet' });
     press(store, ['ctrl-y']);
