@@ -10,7 +10,7 @@ import { type Figure, percentile } from './statistics.ts';
 
 const SIZE = { columns: 120, rows: 40 };
 const RUNNING = /▸ k8shost +● ok/;
-const STOPPED = /▸ k8shost .*✖ stopped/;
+const STOPPED = /▸ k8shost .*✖/;
 /** The simulated time that the unit needs to stop, and to start and become healthy. */
 const STOP_MS = 1000;
 const START_MS = 60_000;

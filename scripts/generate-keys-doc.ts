@@ -70,7 +70,7 @@ To change a key, use the name from the column "command" in the setting \`keys\` 
 \`\`\`yaml
 nodes: [node01, node02, node03]
 keys:
-  next-problem: tab      # another key
+  next-problem: ctrl-n  # another key
   restart: [Z, ctrl-r]   # several keys
   fix: none              # no key; the command stays in the palette
 \`\`\``;

@@ -115,6 +115,7 @@ export const workingForMs = (attempts: readonly Attempt[], atMs: number): number
 
 /**
  * Extracts the header from the rows of a screen. A wrapped log quote is joined, so that all of it has the label `log`.
+ * The note of a healthy cluster counts as a part of the header, although it stands in the rule below the view.
  */
 export const headerLines = ([, ...rows]: readonly string[]): readonly string[] => {
   const tabsRow = rows.findIndex((row) => row.startsWith('─'));
@@ -123,7 +124,8 @@ export const headerLines = ([, ...rows]: readonly string[]): readonly string[] =
     const isContinuation = /^ {8}/u.test(row) && lines.at(-1)?.startsWith('log ');
     lines.push(`${isContinuation ? lines.pop() : ''}${row}`.trim().replace(/ {2,}/gu, ' '));
   }
-  return lines.filter(Boolean);
+  const notes = rows.flatMap((row) => /^─ (note|earlier): ([^─]*[^─ ])/u.exec(row)?.slice(1).join(' ') ?? []);
+  return [...lines, ...notes].filter(Boolean);
 };
 
 /** The headline, which begins with the symbol of the verdict. A line about the jump host may precede it. */

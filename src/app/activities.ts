@@ -1,4 +1,4 @@
-/** Reads the processes of the nodes on the open page. While no such page is open, no node is asked. */
+/** Reads the processes of the nodes while a page or the pane shows them. Otherwise no node is queried. */
 
 import { pause } from '../lib/pause.ts';
 import type { NodeActivity } from '../model/activity.ts';
@@ -7,7 +7,7 @@ import { isLinkUp } from '../model/lookup.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
 import { type Counters, readActivity } from '../observe/systemd/activity.ts';
 import { shellOn } from '../observe/systemd/shell.ts';
-import { nodesOfOpenPage } from '../state/subjects.ts';
+import { nodesWithVisibleProcesses } from '../state/pane/tabs.ts';
 import type { App } from './app.ts';
 
 /** Rates need two readings, so the second one comes sooner. */
@@ -48,7 +48,9 @@ export const serveActivities = (app: App): (() => void) => {
       void read(node, reader.signal);
     }
   };
-  const unsubscribe = store.subscribe((state) => setNodes(nodesOfOpenPage(state)));
+  const unsubscribe = store.subscribe((state) => {
+    if (!state.ui.isMoving) setNodes(nodesWithVisibleProcesses(state));
+  });
   return () => {
     unsubscribe();
     setNodes([]);

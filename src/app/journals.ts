@@ -4,7 +4,6 @@ import { manualActs } from '../act/audit/recent.ts';
 import { readRecentAudit } from '../act/audit-file/read.ts';
 import { asActs } from '../history/incident/acts.ts';
 import { unitEvents } from '../history/journals/unit-events.ts';
-import { PANES_FROM_ROWS } from '../hooks/screen/layout.ts';
 import type { JournalEvent } from '../logs/model.ts';
 import type { SudoAct } from '../logs/sudo-acts.ts';
 import type { ClusterEvent, ClusterFacts } from '../model/cluster.ts';
@@ -12,13 +11,11 @@ import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
-import { type AppState, topFrame } from '../state/state.ts';
+import { topFrame } from '../state/state.ts';
 import type { App } from './app.ts';
 import { sentCommands } from './recent.ts';
 
 const WITHIN_MS = 24 * 3_600_000;
-/** The collector of changes searches /etc, so it runs seldom. */
-const CHANGES_EVERY_MS = 900_000;
 
 /** True once the node is connected and its clock is known, so that the times of several nodes can be compared. */
 const isReady = ({ links, units }: ClusterFacts, node: NodeName): boolean =>
@@ -94,27 +91,7 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
     readReady(() => true);
     await Promise.all(pastReads.values());
   };
-  let isAsking = false;
-  const changesAskedMs = new Map<NodeName, number>();
-  /**
-   * Collects changes for the home view, if it has room for them: one node at a time, and only while the cluster is
-   * healthy, because a fault triggers the collector anyway.
-   */
-  const askChanges = ({ ui, cluster, facts, inventory, nowMs }: AppState): void => {
-    if (topFrame(ui).view !== 'tree' || ui.bodyRows < PANES_FROM_ROWS || cluster.verdict !== 'ok') return;
-    const due = inventory.nodes.find(
-      ({ name }) =>
-        isReady(facts, name) && Math.abs(nowMs - (changesAskedMs.get(name) ?? 0)) >= CHANGES_EVERY_MS,
-    );
-    if (due === undefined || isAsking) return;
-    isAsking = true;
-    changesAskedMs.set(due.name, nowMs);
-    void collect(due.name, 'events').finally(() => {
-      isAsking = false;
-    });
-  };
   const unsubscribe = store.subscribe((state, before) => {
-    if (state.nowMs !== before.nowMs) askChanges(state);
     if (!isWanted) return;
     const lastSeq = before.events[0]?.seq ?? 0;
     const isShown = topFrame(state.ui).view === 'events' && state.events !== before.events;

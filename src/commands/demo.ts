@@ -89,9 +89,18 @@ export const command = defineCommand({
       const watching = { ...context, flags: { ...flags, config: cluster.configFile } };
       const config = { ...readConfig(watching), hint: cluster.world.scenario.hint };
       const { runConsole } = await import('./console/console.ts');
+      const { loadPast } = await import('../demo/past.ts');
       // The recordings go into the demo's temporary directory, so that they are removed with it.
       const directory = join(dirname(cluster.configFile), 'recordings');
-      return await runConsole({ ...config, record: { ...config.record, directory } }, 'demo', watching);
+      return await runConsole(
+        { ...config, record: { ...config.record, directory } },
+        'demo',
+        watching,
+        ({ store }) => {
+          loadPast(store, cluster.world);
+          return { stop: () => {} };
+        },
+      );
     } finally {
       await cluster.stop();
     }

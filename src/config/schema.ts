@@ -332,7 +332,7 @@ export const configSchema = strict({
   keys: key(
     keysSchema,
     'Changes the key bindings. Each entry maps a command to one key, a list of keys, or none. keys.md lists the names of the commands.',
-    { examples: [{ restart: ['Z', 'ctrl-r'], 'next-problem': 'tab', shell: 'none' }] },
+    { examples: [{ restart: ['Z', 'ctrl-r'], 'next-problem': 'ctrl-n', shell: 'none' }] },
   ),
   commands: key(z.array(commandSchema), 'Commands of your own, each bound to a key: see configuration.md.', {
     examples: [[{ name: 'uptime', key: 'V', run: ['uptime', '-p'], changes: false }]],

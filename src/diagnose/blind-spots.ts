@@ -6,6 +6,7 @@
 import { type BlindSpot, splitRemedyText } from '../model/blind-spot.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
+import { groupsOf } from '../model/pick.ts';
 import { onNodes } from '../model/text/name-lists.ts';
 import type { Topology } from '../model/topology.ts';
 
@@ -89,4 +90,15 @@ export const blindSpotSentence = (source: Source, hides: BlindSpot['hides']): st
   const services = subjectsOf(unchecked.filter((spot) => spot.hides === hides));
   const checks = services.length === 0 ? [] : [`Not fully checked: ${shortList(services)}.`];
   return [...unreadSentences(source, hides), ...checks].join(' ') || undefined;
+};
+
+/** The blind spots of the whole cluster. Nodes with the same one share an entry. */
+export const clusterBlindSpots = (source: Source) => {
+  const all = source.inventory.nodes.flatMap(({ name: node }) =>
+    listBlindSpots(source, node).map((spot) => ({ ...spot, node })),
+  );
+  return groupsOf(all, ({ subject, why, remedy }) => [subject, why, remedy].join('\n')).map((same) => ({
+    text: `${same[0].subject} on ${onNodes([...new Set(same.map(({ node }) => node))], source.inventory.nodes.length)}: ${same[0].why}`,
+    remedy: same[0].remedy,
+  }));
 };

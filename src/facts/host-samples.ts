@@ -13,11 +13,15 @@ const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolea
 export const isSilent = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
   fileSystems.length === 0 && load === undefined && memoryKib === undefined;
 
+/** As in the percentage of `df`, the space that is reserved for root counts neither as used nor as free. */
+export const usableKib = ({ sizeKib, usedKib, freeKib }: FileSystem): number =>
+  usedKib ? usedKib + freeKib : sizeKib;
+
 /** The disks of a host, the fullest first. */
 export const disksOf = ({ fileSystems }: HostFacts): readonly FileSystem[] =>
   fileSystems
     .filter(isDisk)
-    .toSorted((one, other) => one.freeKib / one.sizeKib - other.freeKib / other.sizeKib);
+    .toSorted((one, other) => one.freeKib / usableKib(one) - other.freeKib / usableKib(other));
 
 /** Rounded down: 100 % means that nothing is free. */
 const usedPercent = (free: number, total: number): number =>
@@ -30,7 +34,7 @@ export const sampleOf = (host: HostFacts): { readonly memory?: number; readonly 
   return {
     ...(memoryKib !== undefined &&
       memoryKib.total > 0 && { memory: usedPercent(memoryKib.available, memoryKib.total) }),
-    ...(fullest !== undefined && { disk: usedPercent(fullest.freeKib, fullest.sizeKib) }),
+    ...(fullest !== undefined && { disk: usedPercent(fullest.freeKib, usableKib(fullest)) }),
   };
 };
 

@@ -3,6 +3,7 @@
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
 import { isOneHost } from '../state/state.ts';
+import { hasQuietHeader } from '../state/story.ts';
 import { type Frame, frameFor } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 
@@ -11,7 +12,11 @@ export const useFrame = (): Frame => {
   const { dispatch } = useStore();
   const { columns, rows } = useWindowSize();
   const hasOneHost = useSelector(isOneHost);
-  const frame = useMemo(() => frameFor({ columns, rows }, hasOneHost), [columns, rows, hasOneHost]);
+  const isQuiet = useSelector(hasQuietHeader);
+  const frame = useMemo(
+    () => frameFor({ columns, rows }, hasOneHost, isQuiet),
+    [columns, rows, hasOneHost, isQuiet],
+  );
   const isStoreCurrent = useSelector(({ ui }) => ui.bodyRows === frame.listRows);
   useLayoutEffect(() => {
     if (!isStoreCurrent) dispatch({ kind: 'resized', bodyRows: frame.listRows });

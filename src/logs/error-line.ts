@@ -23,7 +23,7 @@ export const isError = ({ priority, text }: LogLine): boolean =>
 
 /** The phrases with which a running program reports that it has rejected a request, or is blocked. */
 const REFUSAL =
-  /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|still waiting|stalled|stuck|read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
+  /\b(?:crit(?:ical)?|reject(?:ed|ing)?|refusing|defer(?:red|ring)|exceed(?:ed|s)|exhausted|expired|unavailable|unreachable|incorrect|timeout|deadlock|still waiting|stalled|stuck|(?<!accept )read-?only|not (?:allowed|responding|available)|is (?:full|locked)|couldn't|dropp(?:ed|ing))\b(?![=_])/iu;
 /** A count of zero errors: "0 errors", "failed=0". */
 const NO_ERRORS =
   /\b(?:0|no|without) (?:errors?|fail(?:ed|ures?))\b|\b(?:err(?:ors?)?|fail(?:ed|ures?))"?[=:] ?(?:0\b|false|none|null|<nil>|"")/giu;

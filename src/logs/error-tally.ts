@@ -3,7 +3,7 @@
  * compared with its own past (episodes.ts). Times are on the node's wall clock, ms. No I/O.
  */
 
-import type { RepeatingError } from '../model/log.ts';
+import type { ErrorPattern, RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import { addEvents, type Bin, type Coverage, countOf, SILENCE, unusualEpisode } from './episodes.ts';
 import { ACCESS_STATUS, levelOf, reportsFailure } from './error-line.ts';
@@ -55,12 +55,15 @@ const addToGroup = (series: Series, group: string, line: LogLine, template: stri
   series.set(group, { bins, quote: nextQuote(quote, line, template) });
 };
 
+/** The key under which records with this template are counted together. */
+export const groupOf = (template: string): string => template.split(' ', GROUP_WORDS).join(' ');
+
 const countRecord = (tally: Tally, line: LogLine): void => {
   if (line.from !== 'unit') return;
   const isFailure = reportsFailure(line);
   const series = isFailure ? tally.series : tally.ordinary;
   const template = !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS : templateOf(messageOf(line.text));
-  const group = template.split(' ', GROUP_WORDS).join(' ');
+  const group = groupOf(template);
   if (isFailure && !series.has(group)) addToGroup(series, DISSIMILAR, line, template);
   addToGroup(series, group, line, template);
   if (series.size <= MAX_GROUPS) return;
@@ -126,3 +129,17 @@ export const repeatingErrors = (tally: Tally, nowMs: number, withOrdinary = fals
   const clues = others.map((line) => ({ ...line, isNew: false, isOrdinary: true }));
   return withOrdinary ? [...clues, ...errors] : errors;
 };
+
+/** The groups of errors, the most recently logged last. */
+export const errorPatterns = ({ series }: Tally): readonly ErrorPattern[] =>
+  [...series].flatMap(([group, { bins, quote }]) => {
+    if (group === DISSIMILAR) return [];
+    const { unit, text } = recordable(quote.line);
+    return {
+      unit,
+      text: messageOf(text),
+      count: countOf(bins),
+      firstMs: bins[0]?.fromMs ?? 0,
+      lastMs: bins.at(-1)?.toMs ?? 0,
+    };
+  });

@@ -57,7 +57,7 @@ const PRIVATE = /^(?:0|10|127|192\.168|172\.(?:1[6-9]|2\d|3[01]))\.|^f/iu;
 /** Shortens the line, and masks query strings, SQL literals and client addresses. Server and private addresses stay. */
 export const recordable = (line: LogLine): LogLine => {
   const masked = (all: string, client?: string, server?: string, address = ''): string =>
-    client === undefined && (server || PRIVATE.test(address)) ? all : `${client ?? ''}***`;
+    client === undefined && (server || PRIVATE.test(address)) ? all : `${client ?? ''}<address>`;
   return {
     ...line,
     text: sanitiseLine(

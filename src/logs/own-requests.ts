@@ -83,3 +83,15 @@ export const createEchoFilter = () => {
     });
   };
 };
+
+/**
+ * Whether the line logs a successful request for the page of a health check. `paths` are those of the
+ * checks. Without a user agent in the log, a visitor's request for the same page looks alike.
+ */
+export const isHealthCheckLine = ({ text }: LogLine, paths: readonly string[]): boolean => {
+  const status = ACCESS_STATUS.exec(text)?.slice(1).join('');
+  if ((status !== '2' && status !== '3') || text.includes('Mozilla/')) return false;
+  // The text after a question mark has been masked.
+  const [, path] = /"GET (?:https?:\/\/[^/ ]+)?([^ ?]+\??)/u.exec(text) ?? [];
+  return paths.some((one) => one.replace(/\?.*/u, '?') === path);
+};

@@ -262,3 +262,16 @@ export const withShortTraces = (lines: readonly LogLine[]): readonly LogLine[] =
   }
   return omitted.size === 0 ? lines : lines.filter((line) => !omitted.has(line));
 };
+
+/** Replaces each stack trace by the line with its message. */
+export const withFoldedTraces = (
+  lines: readonly LogLine[],
+): readonly (LogLine & { readonly isTrace?: boolean })[] => {
+  const traces = recordsOf(lines).filter(({ isTrace }) => isTrace);
+  const traceOf = new Map(traces.flatMap((trace) => trace.lines.map((line) => [line, trace] as const)));
+  return lines.flatMap((line) => {
+    const trace = traceOf.get(line);
+    if (trace === undefined) return line;
+    return trace.lines[0] === line ? trace : [];
+  });
+};

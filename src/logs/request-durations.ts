@@ -77,3 +77,16 @@ export const durationsOf = (
   });
   return all.length === 0 ? undefined : all.toSorted((a, b) => b.count - a.count).slice(0, PATHS_REPORTED);
 };
+
+/** The 95th percentile of the durations, by the nearest rank, ms. Undefined if the log has no durations. */
+export const p95Of = (requests: readonly RequestCount[]): number | undefined => {
+  const slowestFirst = requests
+    .flatMap(({ count, histogram = [] }) => histogram.map(({ ms, share }) => ({ ms, count: count * share })))
+    .toSorted((a, b) => b.ms - a.ms);
+  const total = Math.round(slowestFirst.reduce((sum, { count }) => sum + count, 0));
+  let slower = 0;
+  return slowestFirst.find(({ count }) => {
+    slower += count;
+    return Math.round(slower) > total / 20;
+  })?.ms;
+};

@@ -3,11 +3,11 @@
  * input is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock.
  */
 
-import type { RequestFailure, UnitTraffic } from '../model/traffic.ts';
+import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
 import type { RequestCount } from './access/outcome.ts';
 import { isServerError } from './access/outcome.ts';
 import type { UsualDurations } from './request-durations.ts';
-import { durationsOf, usualMsOf, withRelativeSlowness } from './request-durations.ts';
+import { durationsOf, p95Of, usualMsOf, withRelativeSlowness } from './request-durations.ts';
 
 type Counts = { good: number; bad: number };
 type Interval = Counts & { readonly atMs: number };
@@ -340,6 +340,41 @@ const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraff
   return isSilent && (wasExpected || endsOutage) ? { sinceMs, perSecond } : undefined;
 };
 
+const shareOf = (requests: readonly RequestCount[], test: (request: RequestCount) => boolean): number =>
+  Number((countOf(requests.filter(test)) / (countOf(requests) || 1)).toPrecision(2));
+
+/** The requests from which rates are computed, and those from which shares and durations are. */
+type Windows = {
+  readonly inWindow: readonly RequestCount[];
+  readonly windowMs: number;
+  readonly latest: readonly RequestCount[];
+  readonly isError: (request: RequestCount) => boolean;
+};
+
+/** The figures of the busiest paths, and of all others together. */
+const pathTraffic = (
+  history: RequestHistory,
+  { inWindow, windowMs, latest, isError }: Windows,
+): readonly PathTraffic[] => {
+  const named = [...Map.groupBy(inWindow, ({ path }) => path)]
+    .filter(([path]) => hasEverWorked(history, path))
+    .toSorted(([, one], [, other]) => countOf(other) - countOf(one))
+    .slice(0, PATHS_REPORTED)
+    .map(([path]) => path);
+  const nameOf = ({ path }: RequestCount): string => (named.includes(path) ? path : '');
+  const latestByPath = Map.groupBy(latest, nameOf);
+  return [...Map.groupBy(inWindow, nameOf)].map(([path, all]) => {
+    const requests = latestByPath.get(path) ?? all;
+    return {
+      path,
+      perSecond: Number((countOf(all) / (windowMs / 1000)).toPrecision(2)),
+      errorShare: shareOf(requests, isError),
+      rejectedShare: shareOf(requests, ({ outcome }) => outcome.startsWith('4')),
+      p95Ms: p95Of(requests),
+    };
+  });
+};
+
 export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraffic, 'unit'> => {
   // The log says nothing yet about the time after this.
   const knownUntilMs = Math.max(nowMs - history.delayMs, history.recent.at(-1)?.atMs ?? 0);
@@ -349,12 +384,14 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   const faults = failures.filter(({ standing }) => standing === 'new');
   const hasFailed = ({ path, outcome }: RequestCount): boolean =>
     isServerError(outcome) || faults.some((one) => one.outcome === outcome && ['', path].includes(one.path));
+  const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);
   // The share describes the outage, so the requests before its beginning are left out.
   const onsetMs = faults.length === 0 ? 0 : Math.min(...faults.map(({ sinceMs }) => sinceMs));
   const latest = since(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
   const windowMs = Math.min(RATE_WINDOW_MS, knownUntilMs - (history.firstMs ?? 0) + INTERVAL_MS);
   const ofSingleClient = sum(intervalsSince(knownUntilMs - RATE_WINDOW_MS).map((one) => one.ofSingleClient));
-  const windowCount = countOf(since(knownUntilMs - RATE_WINDOW_MS)) + ofSingleClient;
+  const inWindow = since(knownUntilMs - RATE_WINDOW_MS);
+  const windowCount = countOf(inWindow) + ofSingleClient;
   const perSecond = windowCount / (windowMs / 1000);
   const working = [...history.series.values()]
     .filter(({ path, counts, run, hasWorked }) => path && counts === 'errors' && !run && hasWorked)
@@ -363,7 +400,10 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   return {
     atMs: nowMs,
     perSecond: Number(perSecond.toPrecision(2)),
-    failedShare: Number((countOf(latest.filter(hasFailed)) / (countOf(latest) || 1)).toPrecision(2)),
+    failedShare: shareOf(latest, hasFailed),
+    errorShare: shareOf(latest, isError),
+    p95Ms: p95Of(latest),
+    paths: pathTraffic(history, { inWindow, windowMs, latest, isError }),
     failures,
     workingPaths: working.slice(0, PATHS_REPORTED).map(({ path }) => path),
     durations: durationsOf(history.durations, latest.filter(isSuccess)),

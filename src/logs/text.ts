@@ -4,6 +4,7 @@ import { parseJson } from '../model/json.ts';
 import type { LogLine } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { levelOf } from './error-line.ts';
+import { hasFields } from './message.ts';
 import { INFO, type LogMark, type LogRow, WARNING } from './model.ts';
 
 const PRIORITIES = ['emergency', 'alert', 'critical', 'error', 'warning', 'notice', 'info', 'debug'] as const;
@@ -16,8 +17,23 @@ const MESSAGE_FIELD = /^(?:msg|message|event)$/iu;
 const HIDDEN_FIELD = /^(?:@?timestamp|time|ts|t|level(?:_?name)?|lvl|severity)$/iu;
 const readableTexts = new WeakMap<LogLine, string>();
 
-const fromJson = (text: string): string => {
-  const fields: readonly [string, unknown][] = Object.entries(parseJson(text) ?? {});
+type Fields = readonly (readonly [name: string, value: unknown])[];
+
+/** The closing quote is missing if the line was cut. */
+const LOGFMT_PAIR = /([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)(?:"|$)|(\S*))(?: +|$)/guy;
+
+/** The fields of a line in logfmt; none if any part of the line is not a pair, so that no text is lost. */
+const logfmtFields = (text: string): Fields => {
+  const pairs = [...text.matchAll(LOGFMT_PAIR)];
+  if (pairs.reduce((length, [pair]) => length + pair.length, 0) < text.length) return [];
+  return pairs.map(([, name = '', quoted, plain]) => [
+    name,
+    quoted?.replaceAll(/\\(["\\])/gu, '$1') ?? plain,
+  ]);
+};
+
+const withMessageFirst = (text: string): string => {
+  const fields: Fields = text.startsWith('{') ? Object.entries(parseJson(text) ?? {}) : logfmtFields(text);
   const message = fields.find(([name, value]) => MESSAGE_FIELD.test(name) && typeof value === 'string');
   if (message === undefined) return text;
   const [, level] = fields.find(([name]) => /^(?:level|lvl|severity)/iu.test(name)) ?? [];
@@ -31,11 +47,11 @@ const fromJson = (text: string): string => {
 };
 
 /**
- * The text for the screen. A line in JSON becomes its level and message, followed by its other fields as `name=value`.
+ * The text for the screen. A line in JSON or logfmt becomes its level and message, and then its other fields as `name=value`.
  */
 export const readableText = (line: LogLine): string => {
-  if (!line.text.startsWith('{')) return line.text;
-  const text = readableTexts.get(line) ?? fromJson(line.text);
+  if (!line.text.startsWith('{') && !hasFields(line.text)) return line.text;
+  const text = readableTexts.get(line) ?? withMessageFirst(line.text);
   readableTexts.set(line, text);
   return text;
 };
@@ -58,4 +74,16 @@ export const rowLine = (row: LogRow): string => {
   const level = priority <= WARNING ? ` ${priorityLabel(priority)}:` : '';
   const by = from === 'systemd' ? ' systemd:' : '';
   return `${new Date(atMs).toISOString()} ${row.node} ${unit}${level}${by} ${text}`;
+};
+
+/** The quoted request line of the common log format and of HAProxy's. */
+const REQUEST_LINE = / ?"([A-Z]{3,7}) (?:https?:\/\/[^/ ]+)?(\/\S*) HTTP\/[\d.]+"/u;
+const BRACKETED_TIME = / \[\d\d\/[A-Z][a-z]{2}\/[\d:.]+(?: [+-]\d{4})?\]/u;
+
+/** Like `readableText`, for a line that will be clipped: a logged request begins with its method and path. */
+export const briefText = (line: LogLine): string => {
+  const [request, method, path] =
+    (BRACKETED_TIME.test(line.text) && !hasFields(line.text) && REQUEST_LINE.exec(line.text)) || [];
+  if (request === undefined) return readableText(line);
+  return `${method} ${path}  ${line.text.replace(request, '').replace(BRACKETED_TIME, '')}`;
 };

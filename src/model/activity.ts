@@ -19,7 +19,19 @@ export type ProcessInfo = {
 /** The bytes per second that a network interface has received and sent, or that a disk has read and written. */
 export type Throughput = { readonly device: string; readonly input: number; readonly output: number };
 
+/** A port on which a unit listens. */
+export type OpenPort = {
+  readonly unit: string;
+  readonly port: number;
+  readonly protocol: 'tcp' | 'udp';
+  /** Empty if the unit listens on all addresses. */
+  readonly addresses: readonly string[];
+  /** The established connections by the address of their client, the most first. Absent if they were not counted. */
+  readonly clients?: readonly { readonly address: string; readonly count: number }[];
+};
+
 export type NodeActivity = {
+  readonly ports: readonly OpenPort[];
   readonly processes: readonly ProcessInfo[];
   readonly uptimeMs?: number;
   readonly kernel?: string;

@@ -9,9 +9,24 @@ const text = {
   json: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])).optional(),
 };
 
+/** A row of a load balancer's table: one server with its `name`, or the `count` of a backend's servers in one state. */
+const serverSchema = z.object({
+  backend: z.string(),
+  name: z.string().optional(),
+  state: z.string(),
+  count: z.number(),
+});
+export type BackendServer = Shape<typeof serverSchema>;
+
 export const answerSchema = z.discriminatedUnion('kind', [
   // `quote`: the part of the body that names a fault: "db is DOWN".
-  z.object({ kind: z.literal('http'), status: z.number(), ...text, quote: z.string().optional() }),
+  z.object({
+    kind: z.literal('http'),
+    status: z.number(),
+    ...text,
+    quote: z.string().optional(),
+    servers: z.array(serverSchema).optional(),
+  }),
   // The answer in any other protocol.
   z.object({ kind: z.literal('text'), ...text }),
   z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),

@@ -12,6 +12,8 @@ const fileSystemSchema = z.object({
   sizeKib: number,
   /** The space that is available to unprivileged processes. */
   freeKib: number,
+  /** The rest of the size is reserved for root. Older recordings lack this field. */
+  usedKib: maybe,
   /** Absent where the file system has no fixed number of inodes. */
   freeInodes: maybe,
   isReadOnly: z.literal(true).optional(),

@@ -48,4 +48,17 @@ const repeatingErrorSchema = logLineSchema
 /** An error that a unit logs repeatedly, with one example line. */
 export type RepeatingError = Shape<typeof repeatingErrorSchema>;
 
-export const logErrorsSchema = z.object({ errors: z.array(repeatingErrorSchema) });
+const errorPatternSchema = logLineSchema.pick({ unit: true, text: true }).extend({
+  count: z.number(),
+  /** The first and the last record that was read, by our clock. */
+  firstMs: z.number(),
+  lastMs: z.number(),
+});
+/** The error records of one log that differ only in their numbers and names. `text` is the message of one of them. */
+export type ErrorPattern = Shape<typeof errorPatternSchema>;
+
+export const logErrorsSchema = z.object({
+  errors: z.array(repeatingErrorSchema),
+  /** All recent errors, also the usual ones. They are only displayed. Absent if there are none. */
+  patterns: z.array(errorPatternSchema).optional(),
+});

@@ -30,6 +30,18 @@ const requestFailureSchema = z.object({
 /** Requests for one path that keep failing. */
 export type RequestFailure = Shape<typeof requestFailureSchema>;
 
+const pathTrafficSchema = z.object({
+  /** Empty for the rest: rare paths, and those that never worked, whose names any visitor may have made up. */
+  path: z.string(),
+  perSecond: z.number(),
+  /** The shares of the latest requests that have failed, and that got a status of 4xx, from 0 to 1. */
+  errorShare: z.number(),
+  rejectedShare: z.number(),
+  p95Ms: z.number().optional(),
+});
+/** The requests for one path in the last 30 s. */
+export type PathTraffic = Shape<typeof pathTrafficSchema>;
+
 const unitTrafficSchema = z.object({
   unit: z.string(),
   /** When the log was read, by our clock, ms. */
@@ -38,6 +50,11 @@ const unitTrafficSchema = z.object({
   perSecond: z.number(),
   /** The share of the latest requests that have failed, from 0 to 1. */
   failedShare: z.number(),
+  /** The same share without the requests that were only slow. Older recordings lack this and the next two fields. */
+  errorShare: z.number().optional(),
+  /** The 95th percentile of the latest durations, if the log has them. */
+  p95Ms: z.number().optional(),
+  paths: z.array(pathTrafficSchema).optional(),
   /** The share of failures that only one client got while others were served. `failedShare` leaves them out. */
   singleClientShare: z.number().optional(),
   /** Some of the unit's requests are not read or not understood. A blind spot says why. */

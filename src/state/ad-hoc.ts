@@ -15,12 +15,9 @@ const WHOLE_NODES = { services: [], oneNode: false };
 
 /** Returns an empty input for the marked nodes or those of the selected row, or why there are none. */
 export const newCommandLine = (state: AppState): CommandLine | string => {
-  const direct = ownTargets(state, WHOLE_NODES);
-  // The row of a level stands for the instances that it would mark.
-  const targets =
-    direct.length > 0
-      ? direct
-      : ownTargets(withUi(state, { marks: new Set(markableIds(state)) }), WHOLE_NODES);
+  // Without marks, a row stands for what it would mark, so that nodes which the filter hides are left out.
+  const marks = state.ui.marks.size > 0 ? state.ui.marks : new Set(markableIds(state));
+  const targets = ownTargets(withUi(state, { marks }), WHOLE_NODES);
   return targets.length === 0 ? 'select a node or a service first' : { text: '', targets };
 };
 

@@ -1,11 +1,14 @@
 /** Computes and caches values that the screen derives from the cluster: clues, the request path and next steps. */
 
 import { plannedSteps } from '../act/plan/steps.ts';
+import { clusterBlindSpots } from '../diagnose/blind-spots.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
+import { watchedServices } from '../diagnose/detectors/progress.ts';
 import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
 import { failingRequests, failingRequestsText } from '../diagnose/signals/requests.ts';
 import type { NextStep } from '../diagnose/steps/proposal.ts';
+import { depthOf } from '../diagnose/summary/headline.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
@@ -49,3 +52,19 @@ export const impactText = (state: AppState): string => {
 export const nextStepsOf = (state: AppState): readonly NextStep[] => plannedSteps(shownCluster(state));
 
 export const nextStepId = (step: NextStep): ResourceId => `next:${step.id}`;
+
+const ADD_CHECKS = 'add health checks to the topology file, which plasmatop discover writes';
+
+/** The blind spots that the header counts, with what discovery has not found, and the lack of health checks. */
+export const blindSpotListOf = oncePer(
+  shownCluster,
+  (state): readonly { text: string; remedy?: string }[] => {
+    const cluster = shownCluster(state);
+    const undiscovered = cluster.findings.flatMap(({ kind, summary }) =>
+      kind === 'not-found' ? { text: summary } : [],
+    );
+    const depth = cluster.topology.isAsking ? undefined : depthOf(watchedServices(cluster));
+    const unchecked = depth === undefined ? [] : [{ text: depth, remedy: ADD_CHECKS }];
+    return [...clusterBlindSpots(cluster), ...undiscovered, ...unchecked];
+  },
+);

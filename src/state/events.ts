@@ -38,6 +38,8 @@ type LoadedField =
   | 'unitLog'
   | 'unitPreview'
   | 'activities'
+  | 'versions'
+  | 'trends'
   | 'config'
   | 'now';
 

@@ -5,6 +5,7 @@ import { sampleOf } from '../facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { InstanceId, NodeName } from '../model/inventory.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
+import type { PathTraffic } from '../model/traffic.ts';
 import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
 import { oncePer, shownCluster } from './derived.ts';
 import { type AppState, type Figure, type Figures, shown } from './state.ts';
@@ -13,7 +14,7 @@ import { type AppState, type Figure, type Figures, shown } from './state.ts';
 export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
-/** Aggregates figures. Most are summed; uptime is the minimum, latency the maximum, and errors the overall share. */
+/** Aggregates figures. Most are summed; uptime is the minimum, durations the maximum, and errors the overall share. */
 export const together = (all: readonly Figures[]): Figures => {
   const fold = (name: keyof Figures, join = (one: number, other: number) => one + other) => {
     const values = all.map((figures) => figures[name]).filter((value) => value !== undefined);
@@ -30,6 +31,7 @@ export const together = (all: readonly Figures[]): Figures => {
     uptime: fold('uptime', Math.min),
     disk: fold('disk'),
     latency: fold('latency', Math.max),
+    p95: fold('p95', Math.max),
     restarts: fold('restarts'),
   };
 };
@@ -53,7 +55,8 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
   const allFiguresOf = (one: InstanceState) => ({
     ...figuresOf(one),
     requests: traffic.get(one.id)?.perSecond,
-    errors: traffic.get(one.id)?.failedShare,
+    errors: traffic.get(one.id)?.errorShare ?? traffic.get(one.id)?.failedShare,
+    p95: traffic.get(one.id)?.p95Ms,
     latency: one.stale ? undefined : one.latencyMs,
   });
   return new Map([...cluster.instances].map(([id, instance]) => [id, allFiguresOf(instance)]));
@@ -81,3 +84,20 @@ export const sortedBy = <Item>(
     })
     .toSorted((one, other) => one.rank - other.rank)
     .map(({ item }) => item);
+
+export const pathFigures = ({ perSecond, errorShare, p95Ms }: PathTraffic): Figures => ({
+  requests: perSecond,
+  errors: errorShare,
+  p95: p95Ms,
+});
+
+const TREE_FIGURES = ['requests', 'errors', 'p95', ...UNIT_FIGURES] as const;
+
+/** The figures that any instance has now, or has had since the console opened. */
+export const measuredFigures = (state: AppState): ReadonlySet<keyof Figures> => {
+  const before = state.trends?.measured;
+  const all = [...instanceFiguresOf(state).values()];
+  return new Set(
+    TREE_FIGURES.filter((name) => before?.has(name) || all.some((one) => one[name] !== undefined)),
+  );
+};

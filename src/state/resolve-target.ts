@@ -31,6 +31,8 @@ import { targetOf, targetsBelow, unitSubject } from './subjects.ts';
 /** Returns the ids of the instances that a mark on the selected row covers. */
 export const markableIds = (state: AppState): readonly InstanceId[] => {
   const ref = refOf(selectedSubject(state));
+  const filtered = ref?.kind === 'service' ? filteredInstances(state, ref.service) : [];
+  if (filtered.length > 0) return filtered.map(({ id }) => id);
   const isCovered = ({ service, node }: InstanceState): boolean => {
     if (ref?.kind === 'node')
       return node === ref.node && !isSystemOrJob(serviceByName(state.topology, service));

@@ -36,6 +36,7 @@ import { type FleetRow, filteredRows, fleetRows } from './tree/fleet-rows.ts';
 import { causeRow, type TreeRow, treeRows } from './tree/rows.ts';
 import { foldedLevelsOf } from './unfolded.ts';
 import { unitRowSubject, unitRowsOf } from './units.ts';
+import { NEEDS_REBOOT, NEEDS_RESTART, needsRestart, rebootReasonOf } from './versions.ts';
 
 /** Returns each action once, newest first, from any console or run by hand. A rollout replaces its steps. */
 const actEventsOf = (state: AppState): readonly ActEvent[] => {
@@ -68,6 +69,7 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
     kept: anchor?.id,
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
+    remarkOn: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
   });
   if (sort === undefined) return rows;
   const figures = instanceFiguresOf(state);
@@ -88,7 +90,14 @@ const filteredNodes = (state: AppState): readonly NodeState[] => {
     const found = cluster.nodes.get(node.name);
     if (found === undefined) return [];
     const services = node.services.map((name) => `${name} ${titles.get(name)}`);
-    const text = [node.name, ...node.tags, found.verdict, reasonText(found.reason), ...services].join(' ');
+    const text = [
+      node.name,
+      ...node.tags,
+      found.verdict,
+      reasonText(found.reason),
+      rebootReasonOf(state, node.name) && NEEDS_REBOOT,
+      ...services,
+    ].join(' ');
     return (matches?.(text, node.tags) ?? true) ? [found] : [];
   });
 };

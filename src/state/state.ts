@@ -18,10 +18,20 @@ import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { UnitLists, UnitLog, UnitSort } from '../model/unit-list.ts';
+import type { NodeVersions } from '../model/versions.ts';
 import type { LogsState } from './logs/state.ts';
 import type { MainView } from './main-views.ts';
 
-const PAGES = ['detail', 'action', 'impact', 'what-if', 'remote-page', 'logs', 'help'] as const;
+const PAGES = [
+  'detail',
+  'action',
+  'impact',
+  'what-if',
+  'remote-page',
+  'blind-spots',
+  'logs',
+  'help',
+] as const;
 
 export type ViewId = MainView | 'steps' | (typeof PAGES)[number];
 
@@ -38,22 +48,38 @@ export type Anchor = { readonly id: ResourceId; readonly index: number };
 export type Figure = 'memory' | 'cpu' | 'uptime' | 'restarts' | 'disk';
 
 /**
- * For instances: memory in bytes, cpu in percent of one core, uptime and latency in ms, requests per second, and errors
+ * For instances: memory in bytes, cpu in percent of one core, uptime, the checks' latency and the requests' p95 in ms,
+ * requests per second, and errors
  * as a share of the requests from 0 to 1. For nodes: percent of the node's capacity.
  */
-export type Figures = { readonly [Name in Figure | 'latency' | 'requests' | 'errors']?: number | undefined };
+export type Figures = {
+  readonly [Name in Figure | 'latency' | 'requests' | 'errors' | 'p95']?: number | undefined;
+};
 
 /** One sample for each 10 s, oldest first; undefined where the console did not run. */
 export type Samples = readonly (ReadonlyMap<ResourceId, Figures> | undefined)[];
 
-/** `slot` numbers the newest sample from the console's start. `drawn` lags behind `samples` while all is healthy. */
-type Trends = { readonly slot: number; readonly samples: Samples; readonly drawn: Samples };
+export type Trends = {
+  /** The number of the newest sample, counted from the console's start. */
+  readonly slot: number;
+  readonly samples: Samples;
+  /** The samples on the screen, which lag behind while all is healthy. */
+  readonly drawn: Samples;
+  /** The figures that any service has ever had. Their columns stay while an outage takes their values away. */
+  readonly measured: ReadonlySet<keyof Figures>;
+};
+
+/** A tab of the pane below the tree and the nodes. */
+export type PaneTab =
+  'log' | 'requests' | 'errors' | 'checks' | 'processes' | 'graphs' | 'versions' | 'details';
 
 /** One view on the stack, with its own cursor and scroll position. */
 export type ViewState = {
   /** If set, the tree or the nodes view is a flat list that is sorted by this figure. */
   readonly sort?: Figure | undefined;
   readonly view: ViewId;
+  /** The tab that the operator has chosen. A row that lacks it shows its first tab. */
+  readonly tab?: PaneTab;
   /** Undefined: the first row, whichever it is; in the tree, the row of the cause. */
   readonly anchor: Anchor | undefined;
   /** The first visible line. Renderers clamp it, because only they know the number of lines. */
@@ -255,6 +281,8 @@ export type AppState = Shown & {
   readonly unitPreview?: UnitPreview;
   /** The processes of the nodes that the open page is about. */
   readonly activities?: Activities;
+  /** The last complete reading of each node. */
+  readonly versions?: ReadonlyMap<NodeName, NodeVersions>;
   /** The page that was last read from the nodes. */
   readonly remotePage?: RemotePage;
   readonly ui: Ui;

@@ -42,7 +42,7 @@ export const nodesToWake = (state: AppState, before: AppState): readonly NodeNam
   const isActing = state.ui.dialog !== undefined || openRollouts(state).length > 0;
   if (isTroubled || isActing) return state.inventory.nodes.map(({ name }) => name);
   const added = findings.filter(({ id }) => !before.cluster.findings.some((known) => known.id === id));
-  return [...nodesOfOpenPage(state, Infinity), ...added.flatMap(({ nodes }) => nodes)];
+  return [...nodesOfOpenPage(state), ...added.flatMap(({ nodes }) => nodes)];
 };
 
 /**
@@ -56,10 +56,11 @@ export const isStill = (drawn: AppState, next: AppState): boolean => {
     isSamePeriod(next.nowMs, drawn.nowMs, FRAME_MS) &&
     differOnlyIn(drawn, next, POLLED) &&
     (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
-    (['links', 'pushed', 'relations', 'rights', 'changes'] as const).every(
+    (['links', 'pushed', 'relations', 'rights', 'blindSpots'] as const).every(
       (key) => next.facts[key] === drawn.facts[key],
     ) &&
-    next.facts.hosts.size === drawn.facts.hosts.size
+    next.facts.hosts.size === drawn.facts.hosts.size &&
+    next.trends?.measured.size === drawn.trends?.measured.size
   );
 };
 

@@ -196,3 +196,12 @@ export const storyOf = (state: AppState): Story | undefined => {
   if (rollout !== undefined) return { kind: 'rollout', rollout };
   return isBootStory(state) ? { kind: 'boot' } : undefined;
 };
+
+/** Whether one sentence says it all: the cluster is healthy, or its first answers are still awaited. */
+export const hasQuietHeader = (state: AppState): boolean => {
+  const { headline, findings } = shown(toldState(state)).cluster;
+  const { verdict, users, cause, remedy, here } = headline;
+  const isWaiting = verdict === 'unknown' && (users ?? cause ?? remedy ?? here) === undefined;
+  const isHealthy = verdict === 'ok' && findings.every(({ role }) => role === 'notice');
+  return (isWaiting || isHealthy) && storyOf(state) === undefined;
+};

@@ -42,13 +42,10 @@ export const unitSubject = (
   return service && subjectOf({ kind: 'instance', service: service.name, node });
 };
 
-/** The maximum number of nodes on which the processes of a service are read. */
-export const PAGE_NODES_MAX = 10;
-
-/** The nodes whose processes the open page lists; empty if no page of a node, a service or an instance is open. */
-export const nodesOfOpenPage = (state: AppState, maxNodes = PAGE_NODES_MAX): readonly NodeName[] => {
+/** The nodes that the open page is about; empty if no page of a node, a service or an instance is open. */
+export const nodesOfOpenPage = (state: AppState): readonly NodeName[] => {
   const { view, subject } = topFrame(state.ui);
   const targets =
     view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, refOf(subject)) : [];
-  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node)).slice(0, maxNodes);
+  return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node));
 };

@@ -1,33 +1,69 @@
 /** Samples the figures of services and nodes for the curves of the last 15 minutes. Pure. */
-import { hostFigures, instanceFiguresOf, together } from './figures.ts';
+
+import { trafficByService } from '../diagnose/signals/requests.ts';
+import type { ServiceName } from '../model/topology.ts';
+import { hostFigures, instanceFiguresOf, measuredFigures, pathFigures, together } from './figures.ts';
+import type { Trends } from './state.ts';
 import { type AppState, type Figures, type ResourceId, type Samples, shown } from './state.ts';
 
 /** The sampling interval, which equals the refresh interval of a node's figures. */
 export const SAMPLE_MS = 10_000;
-/** The length of every curve's time axis, in samples. */
+/** The greatest length of a curve's time axis, in samples. */
 export const SAMPLES_KEPT = 90;
 /** A healthy cluster redraws its curves only once in this many samples, because movement costs bytes and distracts. */
 const STILL_SAMPLES = 6;
 
+/** The key of a path's figures in a sample. */
+export const pathTrendId = (service: ServiceName, path: string): ResourceId => `path:${service} ${path}`;
+
+const takeSample = (state: AppState): ReadonlyMap<ResourceId, Figures> => {
+  const { cluster } = state;
+  const figures = instanceFiguresOf(state);
+  const sample = new Map<ResourceId, Figures>();
+  for (const [name, { instances }] of cluster.services)
+    sample.set(`service:${name}`, together(instances.flatMap((id) => figures.get(id) ?? [])));
+  for (const name of cluster.nodes.keys()) sample.set(`node:${name}`, hostFigures(state, name));
+  for (const [service, all] of trafficByService(cluster))
+    for (const [path, same] of Map.groupBy(
+      all.flatMap(({ paths = [] }) => paths),
+      ({ path }) => path,
+    ))
+      sample.set(pathTrendId(service, path), together(same.map(pathFigures)));
+  return sample;
+};
+
+/** The trends at the console's start. `past` has the samples from before it, which only the demo knows. */
+export const initialTrends = (past: Samples = []): Trends => ({
+  slot: -1,
+  samples: past,
+  drawn: past,
+  measured: new Set(),
+});
+
+/** The samples that precede the one of `slot`. */
+const samplesBefore = ({ slot: newest, samples }: Trends, slot: number): Samples => {
+  if (slot === newest) return samples.slice(0, -1);
+  // If the clock was set back, the curves begin anew.
+  if (slot < newest) return [];
+  const gap = samples.length === 0 ? 0 : Math.min(SAMPLES_KEPT, slot - newest - 1);
+  return [...samples, ...new Array<undefined>(gap)];
+};
+
 export const withTrends = (state: AppState): AppState => {
-  const { cluster, facts, nowMs, trends = { slot: 0, samples: [], drawn: [] } } = state;
+  const { cluster, facts, nowMs, trends = initialTrends() } = state;
   const slot = Math.floor((nowMs - facts.startedAtMs) / SAMPLE_MS);
   // The first sample is replaced on every update, while the first answers are still arriving.
   if (slot === trends.slot && slot !== 0) return state;
   // A clock that steps back a little must not erase the curves.
   if (slot < trends.slot && slot > trends.slot - STILL_SAMPLES) return state;
   const live = { ...state, held: undefined };
-  const figures = instanceFiguresOf(live);
-  const sample = new Map<ResourceId, Figures>();
-  for (const [name, { instances }] of cluster.services)
-    sample.set(`service:${name}`, together(instances.flatMap((id) => figures.get(id) ?? [])));
-  for (const name of cluster.nodes.keys()) sample.set(`node:${name}`, hostFigures(live, name));
-  const gap = Array.from({ length: Math.min(SAMPLES_KEPT, slot - trends.slot - 1) }, () => undefined);
-  // If the clock was set back further, the curves begin anew.
-  const samples = [...(slot > trends.slot ? trends.samples : []), ...gap, sample].slice(-SAMPLES_KEPT);
+  const samples = [...samplesBefore(trends, slot), takeSample(live)].slice(-SAMPLES_KEPT);
   const isSameMinute = Math.floor(slot / STILL_SAMPLES) === Math.floor(trends.slot / STILL_SAMPLES);
-  const isStill = cluster.verdict === 'ok' && isSameMinute && samples.length > STILL_SAMPLES / 2;
-  return { ...state, trends: { slot, samples, drawn: isStill ? trends.drawn : samples } };
+  const isStill = cluster.verdict === 'ok' && isSameMinute && slot >= STILL_SAMPLES;
+  return {
+    ...state,
+    trends: { slot, samples, drawn: isStill ? trends.drawn : samples, measured: measuredFigures(live) },
+  };
 };
 
 export const drawnSamples = (state: AppState): Samples | undefined => shown(state).trends?.drawn;

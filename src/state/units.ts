@@ -3,6 +3,8 @@
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp, leadingCause, nodeByName } from '../model/lookup.ts';
+import type { UnitUsage } from '../model/observation.ts';
+import { unanimous } from '../model/pick.ts';
 import { partsOf, refOf } from '../model/resource-ref.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { serviceAt } from '../model/topology/same-unit.ts';
@@ -10,6 +12,7 @@ import { byUnitName, unitNames, unitsThere } from '../model/topology/service-uni
 import { hasFailed, hasProcesses, isInactive, isLoaded, isRunning } from '../model/unit.ts';
 import type { ListedUnit, UnitLists, UnitSort } from '../model/unit-list.ts';
 import { oncePer, shownCluster } from './derived.ts';
+import { roleText } from './roles.ts';
 import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
@@ -18,7 +21,7 @@ import { filterOf } from './tree/filter.ts';
 type Judged = Partial<Pick<InstanceState, 'verdict' | 'word'> & Record<'isCause' | 'isSystem', boolean>>;
 type Placed = { readonly node: NodeName; readonly listed: ListedUnit & Judged };
 
-/** One unit in one state. Its numbers are those of its first node, which is the first by the sorted column. */
+/** One unit in one state. As in the tree, its memory and CPU are the sums over its nodes. */
 export type UnitRow = Placed & {
   readonly id: ResourceId;
   readonly nodes: readonly NodeName[];
@@ -60,17 +63,41 @@ const watchedOf = oncePer(shownCluster, (state) => {
   const connected = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));
   const nodes = connected.map(({ name: node, tags }) => {
     const watched = cluster.facts.units.get(node)?.units.flatMap(({ unit, id = unit, load, active, sub }) => {
-      const { verdict, word: instanceWord, raft, service = '' } = byUnit.get(`${node} ${unit}`)?.[0] ?? {};
+      const [instance] = byUnit.get(`${node} ${unit}`) ?? [];
+      const { verdict, service = '' } = instance ?? {};
       if (verdict === undefined && (!isLoaded({ load }) || unit.endsWith('.target'))) return [];
-      const word = verdict === 'ok' ? raft : instanceWord;
+      const word = instance?.verdict === 'ok' ? roleText(state.topology, instance) : instance?.word;
+      const usage = cluster.facts.units.get(node)?.usage?.find((one) => one.unit === unit);
       const isCause = cause?.services.includes(service) && cause.nodes.includes(node);
       const isSystem = verdict && serviceByName(state.topology, service)?.system === true;
-      return { unit, id, active, sub, verdict, word, isCause, isSystem, isWatchable: true };
+      return { unit, id, active, sub, verdict, word, isCause, isSystem, usage, isWatchable: true };
     });
     return { node, tags, watched };
   });
   return { nodes, key: JSON.stringify(nodes) };
 });
+
+/** Gives a watched unit the figures that the tree shows, because the list of all units is read at other moments. */
+const withUsage = (listed: ListedUnit, usage: UnitUsage | undefined): ListedUnit =>
+  usage === undefined || !isRunning(listed)
+    ? listed
+    : {
+        ...listed,
+        bytes: usage.memory ?? listed.bytes,
+        cpu: usage.cpu === undefined ? listed.cpu : [...(listed.cpu ?? []).slice(0, -1), usage.cpu],
+      };
+
+/** The unit of a row with several nodes. A role or a status is kept only if all of them have it. */
+const combined = (first: Placed['listed'], members: readonly Placed[]): Placed['listed'] => {
+  const sum = (figureOf: (listed: ListedUnit) => number | undefined): number =>
+    members.reduce((total, { listed }) => total + (figureOf(listed) ?? 0), 0);
+  return {
+    ...first,
+    word: unanimous(members.map(({ listed }) => listed.word)),
+    bytes: sum(({ bytes }) => bytes) || first.bytes,
+    cpu: first.cpu?.map((_, at, { length }) => sum(({ cpu }) => cpu?.at(at - length))),
+  };
+};
 
 const rowsOf = (state: AppState): readonly UnitRow[] => {
   const { ui, unitLists } = state;
@@ -80,8 +107,11 @@ const rowsOf = (state: AppState): readonly UnitRow[] => {
   const all = watchedOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
     const units = new Map(unitLists.get(node)?.units.map((one) => [one.unit, one]));
     // If the unit's state has changed since the list was read, the list's figures are outdated.
-    for (const one of watched)
-      units.set(one.id, { ...(units.get(one.id)?.sub === one.sub && units.get(one.id)), ...one });
+    for (const { usage, ...one } of watched)
+      units.set(
+        one.id,
+        withUsage({ ...(units.get(one.id)?.sub === one.sub && units.get(one.id)), ...one }, usage),
+      );
     return [...units.values()]
       .filter(({ unit, active, sub }) => matches?.(`${unit} ${active} ${sub} ${node}`, tags) ?? true)
       .map((listed) => ({ node, listed }));
@@ -92,7 +122,7 @@ const rowsOf = (state: AppState): readonly UnitRow[] => {
       // The id names a node and no state, so that the cursor stays with a unit that is stopped or repaired.
       const id = `unit:${unit} ${members[0]?.node}`;
       const [first] = members.sort(heavier);
-      return first ? { ...first, id, members } : [];
+      return first ? { ...first, listed: combined(first.listed, members), id, members } : [];
     });
   });
   groups.sort((one, other) => heavier(one, other) || byUnitName(one.listed.unit, other.listed.unit));
@@ -114,19 +144,6 @@ export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
   rowCache.set(state.unitLists, { inputs, rows });
   return rows;
 };
-
-/** Each timer once, with its soonest run on any node (ms since the epoch); the soonest first. */
-export const nextTimersOf = oncePer(
-  (state) => state.unitLists,
-  ({ unitLists }) => {
-    const runs = [...unitLists].flatMap(([node, { units }]) =>
-      units.flatMap(({ unit, nextMs }) => (nextMs ? { unit, node, nextMs } : [])),
-    );
-    runs.sort((one, other) => one.nextMs - other.nextMs);
-    const timers = [...Map.groupBy(runs, ({ unit }) => unit).values()];
-    return timers.flatMap((same) => (same[0] ? { ...same[0], nodes: same.map(({ node }) => node) } : []));
-  },
-);
 
 /** Returns the unit's row id on each node of the row: an instance, a step, or undefined where it is not watched. */
 export const watchedAs = (state: AppState, { listed, nodes }: UnitRow): readonly (ResourceId | undefined)[] =>

@@ -1,26 +1,34 @@
-/** Shows what services and hosts have used in the last 15 minutes, as curves side by side. */
+/** Shows what services and hosts have used recently, as curves side by side. */
 
 import { Box } from 'ink';
 import type { Tone } from '../hooks/screen/theme.ts';
+import { useAppState } from '../hooks/use-store.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { groupsOf } from '../model/pick.ts';
+import { formatLatency } from '../model/text/durations.ts';
 import { HOST_FIGURES } from '../state/figures.ts';
+import { trendIdsOf } from '../state/pane/tabs.ts';
 import type { AppState, Figures } from '../state/state.ts';
+import { isOneHost } from '../state/state.ts';
 import { drawnSamples, trendOf } from '../state/trends.ts';
-import { Stack } from './parts/boxes.tsx';
+import type { ScopeProps } from './pane/fitted-table.tsx';
+import { Row, Stack } from './parts/boxes.tsx';
 import { Label } from './parts/text.tsx';
-import { curve, onTimeAxis, peakOf, type Series, serviceSeries } from './sparkline.ts';
+import { curve, onTimeAxis, peakOf, type Series, serviceSeries, timeAxisText } from './sparkline.ts';
 import { CURVED, UNIT_COLUMNS } from './tree/columns.ts';
 
 type Chart = Series & { readonly name: string; readonly text: (value: number) => string };
 
 const isKnown = ({ values }: Series): boolean => peakOf(values) !== undefined;
 
-export const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
-  CURVED.map((name) => ({ name, text: UNIT_COLUMNS[name].text, ...serviceSeries(trend, name) })).filter(
-    isKnown,
-  );
+const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
+  CURVED.map((name) => ({
+    name,
+    text: name === 'latency' ? formatLatency : UNIT_COLUMNS[name].text,
+    ...serviceSeries(trend, name),
+  })).filter(isKnown);
 
 export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] => {
   const trend = trendOf(drawnSamples(state), [`node:${node}`]);
@@ -29,36 +37,32 @@ export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] =>
   return HOST_FIGURES.map((name) => ({ name, text, top: 100, values: valuesOf(name) })).filter(isKnown);
 };
 
-/** The time from the left edge of every curve to its right edge. */
-export const CURVE_SPAN = 'last 15 min';
-
 const GAP = 2;
 /** Fits "1.0 GiB" and a blank. */
 const SCALE_COLUMNS = 8;
-const MIN_COLUMNS = 20;
-const NAMES: Readonly<Record<string, string>> = { cpu: 'CPU', requests: 'requests/s', errors: 'failed' };
-
-/** The newest value of the last minute, which is a fifteenth of the curve. */
-const currentText = (values: Chart['values'], text: Chart['text']): string => {
-  const value = values.slice(-Math.ceil(values.length / 15)).findLast((one) => one !== undefined);
-  return value === undefined ? 'no data' : text(value);
+const MIN_COLUMNS = 23;
+const MARGINS = 4;
+const NAMES: Readonly<Record<string, string>> = {
+  cpu: 'CPU',
+  requests: 'requests/s',
+  latency: 'health check',
 };
 
-type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows?: number };
+type Props = { readonly charts: readonly Chart[]; readonly tone?: Tone; readonly rows: number };
 
-/** Draws as many curves as fit side by side. They fill the viewport, unless `rows` gives their height in a page. */
+/** Draws as many curves as fit side by side. `rows` is their height without their titles. */
 export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   const theme = useTheme();
   const viewport = useViewport();
-  const space = viewport.columns - (rows === undefined ? 2 : 4) + GAP;
+  const space = viewport.columns - MARGINS + GAP;
   const fitting = charts.slice(0, Math.max(1, Math.floor(space / (MIN_COLUMNS + GAP))));
   const columns = Math.floor(space / fitting.length) - GAP;
-  const size = { columns: columns - SCALE_COLUMNS, rows: rows ?? viewport.rows - 1 };
+  const size = { columns: columns - SCALE_COLUMNS, rows };
   return (
     <Box paddingX={1} columnGap={GAP} flexShrink={0}>
       {fitting.map(({ name, text, ...series }) => (
         <Stack key={name} width={columns}>
-          <Label>{`${NAMES[name] ?? name}: ${currentText(series.values, text)}`}</Label>
+          <Label>{`${NAMES[name] ?? name}, peak ${text(peakOf(series.values) ?? 0)}`}</Label>
           <Box>
             <Stack
               width={SCALE_COLUMNS}
@@ -74,5 +78,37 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
         </Stack>
       ))}
     </Box>
+  );
+};
+
+/** The least and the greatest height of a row of curves, with their titles. */
+const HEIGHT = { least: 4, most: 12 };
+
+/**
+ * The graphs of the pane, in as many rows as fit. Errors are drawn if there were any, and the checks' latency if
+ * there is little else.
+ */
+export const Graphs = ({ scope }: ScopeProps) => {
+  const state = useAppState();
+  const { columns, rows } = useViewport();
+  const samples = drawnSamples(state) ?? [];
+  const [node] = scope.wholeNodes.length === 1 ? scope.wholeNodes : [];
+  const all = node ? hostCharts(state, node) : serviceCharts(trendOf(samples, trendIdsOf(scope)));
+  const charts = all.filter(({ name, values }) =>
+    name === 'errors' ? peakOf(values) : name !== 'latency' || all.length <= 2,
+  );
+  const wanted = Math.ceil(charts.length / Math.max(1, Math.floor(columns / (1.6 * MIN_COLUMNS))));
+  const bands = Math.max(1, Math.min(wanted, Math.floor((rows - 1) / HEIGHT.least)));
+  const height = Math.min(HEIGHT.most, Math.floor((rows - 1) / bands));
+  const tone = scope.instances.every(({ verdict }) => verdict === 'ok') ? 'ok' : 'faint';
+  return (
+    <>
+      {groupsOf(charts, (_, at) => Math.floor(at / Math.ceil(charts.length / bands))).map((band) => (
+        <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 1)} />
+      ))}
+      <Row paddingLeft={1}>
+        <Label tone="faint">{`The ${timeAxisText(samples.length)}${node || isOneHost(state) ? '' : ', on all nodes together'}.`}</Label>
+      </Row>
+    </>
   );
 };

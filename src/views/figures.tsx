@@ -6,10 +6,11 @@ import type { Figure, Figures } from '../state/state.ts';
 import { Row } from './parts/boxes.tsx';
 import { Span, type SpanProps, Spans } from './parts/text.tsx';
 import { curve, serviceSeries } from './sparkline.ts';
-import { type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
+import { clip } from './text.ts';
+import { CURVE_COLUMNS, type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
 /** A share of failed requests from which the figure is red. */
-const NOTABLE_ERRORS = 0.05;
+export const NOTABLE_ERRORS = 0.05;
 const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UPTIME', requests: 'REQ/S' };
 
 type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
@@ -23,14 +24,26 @@ export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
   );
 };
 
-type Props = TreeColumns & { readonly now?: Figures; readonly trend?: readonly Figures[] };
+type Props = TreeColumns & {
+  readonly versionText?: string;
+  readonly now?: Figures;
+  readonly trend?: readonly Figures[];
+};
 
 /** Shows the figures at the right edge of a tree row. Without `now`, shows their headings. */
-export const FigureCells = ({ figures, sort, curve: space, curved: withCurve, now, trend = [] }: Props) => {
+export const FigureCells = ({
+  figures,
+  sort,
+  curved: withCurve,
+  version,
+  versionText,
+  now,
+  trend = [],
+}: Props) => {
   const theme = useTheme();
   const cells = figures.map((name) => {
     const { width, text } = UNIT_COLUMNS[name];
-    const curved = withCurve?.find((one) => one === name);
+    const curved = withCurve.find((one) => one === name);
     const value = now?.[name];
     const hasErrors = name === 'errors' && (value ?? 0) >= NOTABLE_ERRORS;
     return (
@@ -39,18 +52,18 @@ export const FigureCells = ({ figures, sort, curve: space, curved: withCurve, no
           <Span
             width={width}
             align="right"
-            tone={hasErrors ? 'down' : name === sort ? 'plain' : 'faint'}
-            text={value === undefined ? '' : text(value)}
+            tone={hasErrors ? 'down' : name === (sort ?? name) ? 'plain' : 'faint'}
+            text={value === undefined ? '' : clip(text(value), width - 1)}
           />
         ) : (
           <FigureTitle name={name} sort={sort} width={width} align="right" />
         )}
-        {curved && space && (
+        {curved && (
           <Span
             tone={hasErrors ? 'down' : 'ok'}
-            width={space}
+            width={CURVE_COLUMNS}
             align="right"
-            text={curve(serviceSeries(trend, curved), { columns: space - 1, rows: 1 }, theme)}
+            text={curve(serviceSeries(trend, curved), { columns: CURVE_COLUMNS - 1, rows: 1 }, theme)}
           />
         )}
       </Fragment>
@@ -59,7 +72,15 @@ export const FigureCells = ({ figures, sort, curve: space, curved: withCurve, no
   return (
     cells.length > 0 && (
       <Row flexGrow={1} justifyContent="flex-end" marginRight={1}>
-        <Spans>{cells}</Spans>
+        <Spans>
+          {cells}
+          <Span
+            width={version}
+            align="right"
+            tone={now ? 'faint' : 'column'}
+            text={clip(now ? (versionText ?? '') : 'VERSION', version - 1)}
+          />
+        </Spans>
       </Row>
     )
   );

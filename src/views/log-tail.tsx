@@ -2,15 +2,19 @@
 
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
-import { createEchoFilter } from '../logs/own-requests.ts';
-import { readableText } from '../logs/text.ts';
-import type { InstanceState } from '../model/cluster.ts';
+import { briefText } from '../logs/text.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
+import { refOf } from '../model/resource-ref.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import { condensedLog, instanceLog, journalOf, LOG_NODES_MAX, logOwnersIn } from '../state/pane/log.ts';
+import { nodesIn } from '../state/pane/scope.ts';
 import { Note } from './detail/fields.tsx';
-import { instanceLog, journalOf, type LogNote, logSkewMs, logTime, logTone } from './log-words.ts';
-import { Stack } from './parts/boxes.tsx';
+import { type LogNote, logSkewMs, logTime, logTone } from './log-words.ts';
+import type { ScopeProps } from './pane/fitted-table.tsx';
+import { Row, Stack } from './parts/boxes.tsx';
 import { type Columns, StaticTable } from './parts/data-table.tsx';
+import { KeyHint } from './parts/key-hint.tsx';
 import { Field } from './parts/page.tsx';
 import { width } from './text.ts';
 
@@ -34,7 +38,7 @@ export const LogRemark = ({ about, words, tone }: LogNote) => (
 );
 
 /** A log line, and where it is from if that differs among the lines. */
-type SourcedLine = LogLine & { readonly source?: string };
+type SourcedLine = LogLine & { readonly source?: string; readonly isTrace?: boolean };
 
 /** One row for each line: its time, its source and its clipped text. */
 export const LogLines = ({ lines }: { readonly lines: readonly SourcedLine[] }) => {
@@ -47,23 +51,25 @@ export const LogLines = ({ lines }: { readonly lines: readonly SourcedLine[] }) 
       tone: 'faint',
       cell: ({ source }) => source,
     },
-    { tone: logTone, cell: readableText },
+    { tone: logTone, cell: (line) => `${briefText(line)}${line.isTrace ? ' (stack trace folded)' : ''}` },
   ];
   return <StaticTable columns={columns} items={lines} />;
 };
 
-/** An instance, or a first-boot step in the place of its service. */
-type LogSource = Pick<InstanceState, 'id' | 'service' | 'node' | 'unit'>;
-
-type Props = { readonly instances: readonly LogSource[] };
+const HINT_FROM_ROWS = 8;
 
 /**
- * Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log. The
- * rejections of plasmatop's own requests are left out; the log view has them.
+ * Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log.
+ * The log view also has log files, health checks, whole stack traces and the addresses of clients.
  */
-export const LogTail = ({ instances }: Props) => {
+export const LogTail = ({ scope }: ScopeProps) => {
   const state = useAppState();
-  const count = useViewport().rows;
+  const instances = logOwnersIn(state, scope);
+  const { rows } = useViewport();
+  const hasHint =
+    rows >= HINT_FROM_ROWS && state.mode.source !== 'past' && refOf(scope.subject)?.kind !== 'level';
+  const count = rows - Number(hasHint);
+  const limit = nodesIn(scope.instances).length > LOG_NODES_MAX ? `more than ${LOG_NODES_MAX} nodes, ` : '';
   const [first] = instances;
   // The source column omits what all lines have in common, because the title has that.
   const differs = (key: 'node' | 'service'): boolean => instances.some((one) => one[key] !== first?.[key]);
@@ -71,7 +77,7 @@ export const LogTail = ({ instances }: Props) => {
   const lines = instances
     .flatMap((instance) => {
       const skewMs = logSkewMs(state, instance.node);
-      return createEchoFilter()(instanceLog(state, instance))
+      return condensedLog(instanceLog(state, instance), serviceByName(state.topology, instance.service))
         .slice(-count)
         .map((line) => ({ ...line, source: instance[sourceKey], atMs: line.atMs - skewMs }));
     })
@@ -79,8 +85,19 @@ export const LogTail = ({ instances }: Props) => {
     .slice(-count);
   return (
     <Stack paddingRight={1}>
-      {lines.length === 0 && first && <MissingLog node={first.node} />}
+      {lines.length === 0 &&
+        first &&
+        (instanceLog(state, first).length > 0 ? (
+          <Note tone="faint">The newest lines all look like health checks.</Note>
+        ) : (
+          <MissingLog node={first.node} />
+        ))}
       <LogLines lines={lines} />
+      {hasHint && (
+        <Row paddingLeft={1}>
+          <KeyHint command="logs">{`also shows ${limit}log files, health checks and addresses.`}</KeyHint>
+        </Row>
+      )}
     </Stack>
   );
 };

@@ -3,16 +3,10 @@
 import type { Tone } from '../hooks/screen/theme.ts';
 import { skewMsOf } from '../logs/align-clocks.ts';
 import { ERROR, WARNING } from '../logs/model.ts';
-import { unitLabel } from '../model/actions/action-name.ts';
-import type { InstanceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { logLinesOn } from '../model/lookup.ts';
-import type { FeedState, LogLine } from '../model/observation.ts';
+import type { LogLine } from '../model/observation.ts';
 import { formatAge, formatClock } from '../model/text/durations.ts';
 import { wallMs } from '../model/text/time-zone.ts';
-import { serviceByName } from '../model/topology/graph.ts';
-import { hasSeveralUnits, unitsOf } from '../model/topology/service-units.ts';
-import type { UnitName } from '../model/topology.ts';
 import { type AppState, shown } from '../state/state.ts';
 
 /** Only errors and warnings are coloured. */
@@ -25,25 +19,6 @@ export const logTime = (state: AppState, { atMs }: Pick<LogLine, 'atMs'>): strin
   const clock = formatClock(atMs, state.timeZone);
   return dayOf(atMs) === dayOf(shown(state).nowMs) ? clock : `${dayOf(atMs).slice(0, 6)} ${clock}`;
 };
-
-export const logOf = (state: AppState, node: NodeName, unit: UnitName): readonly LogLine[] =>
-  logLinesOn(shown(state), node, unit);
-
-/** The log of an instance. The lines of several units are in the order of their times, each with the name of its unit. */
-export const instanceLog = (
-  state: AppState,
-  { service: name, node, unit }: Pick<InstanceState, 'service' | 'node' | 'unit'>,
-): readonly LogLine[] => {
-  const service = serviceByName(state.topology, name);
-  if (service === undefined || !hasSeveralUnits(service)) return unit ? logOf(state, node, unit.unit) : [];
-  return unitsOf(service, shown(state).facts.units.get(node))
-    .flatMap((one) => logOf(state, node, one.unit))
-    .toSorted((one, other) => one.atMs - other.atMs)
-    .map((line) => ({ ...line, text: `${unitLabel(line.unit)}: ${line.text}` }));
-};
-
-export const journalOf = (state: AppState, node: NodeName): FeedState | undefined =>
-  shown(state).facts.pushed.get(node)?.feeds.journal;
 
 /** Rounds a clock offset to seconds or minutes, because the latency of the poll makes it slightly inexact. */
 const roundedMs = (ms: number): number => {

@@ -3,6 +3,7 @@
 import type { ComponentType } from 'react';
 import type { ViewId } from '../state/state.ts';
 import { ActionPage } from './actions/action-details.tsx';
+import { BlindSpotsView } from './blind-spots/blind-spots-view.tsx';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
 import { FirstBootView } from './first-boot/first-boot-view.tsx';
@@ -33,6 +34,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   detail: { name: 'Page', View: DetailView },
   'what-if': { name: 'What if', View: WhatIfView },
   'remote-page': { name: 'Files', View: RemotePageView },
+  'blind-spots': { name: 'Blind spots', View: BlindSpotsView },
   steps: { name: 'Next steps', View: StepsView },
   logs: { name: 'Logs', View: LogsView },
   help: { name: 'Help', View: HelpView },

@@ -4,7 +4,7 @@ import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
 import type { Sample } from '../model/cluster.ts';
 import type { Figures } from '../state/state.ts';
-import { SAMPLES_KEPT } from '../state/trends.ts';
+import { SAMPLE_MS } from '../state/trends.ts';
 import type { CURVED } from './tree/columns.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
@@ -32,11 +32,17 @@ export const peakOf = (values: Series['values']): number | undefined => {
   return known.length === 0 ? undefined : Math.max(...known);
 };
 
-/** Pads samples on the left, so that a curve always spans the same time and fills from the right. */
+const SAMPLES_PER_MINUTE = 60_000 / SAMPLE_MS;
+
+/** Pads samples on the left to one minute. From then on, the time axis grows with the samples. */
 export const onTimeAxis = (values: Series['values']): Series['values'] => [
-  ...new Array<undefined>(Math.max(0, SAMPLES_KEPT - values.length)),
+  ...new Array<undefined>(Math.max(0, SAMPLES_PER_MINUTE - values.length)),
   ...values,
 ];
+
+/** The time that a curve of so many samples covers: "last 3 min". */
+export const timeAxisText = (samples: number): string =>
+  `last ${Math.max(1, Math.round(samples / SAMPLES_PER_MINUTE))} min`;
 
 /** The next of 1, 2, 5, 10, 20 and so on. A scale that ends there is easy to read, and seldom changes. */
 const roundedUp = (value: number): number => {
@@ -52,6 +58,7 @@ export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[n
     memory: 2 ** Math.ceil(Math.log2(1.4 * peak)),
     cpu: roundedUp(Math.max(2, 1.2 * peak)),
     latency: roundedUp(Math.max(FLOOR_MS, 1.2 * peak)),
+    p95: roundedUp(Math.max(FLOOR_MS, 1.2 * peak)),
     requests: roundedUp(Math.max(1, 1.2 * peak)),
     errors: roundedUp(Math.max(0.1, peak)),
   };

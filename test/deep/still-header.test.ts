@@ -14,14 +14,15 @@ describe.each([0, 1500])('with a lag of %d ms', (lagMs) => {
     const isFixable = scenario === 'quorum-loss' || scenario === 'join-failure';
     const seconds = isFixable || scenario === 'first-boot' ? 95 : 25;
     const { heights, sentences } = await watchHeader(simulation, { seconds, lagMs });
-    expect(heights).toEqual([6]);
+    // The header grows at most once, and shrinks only when a boot is over.
+    expect(heights.join(' ')).toMatch(scenario === 'first-boot' ? /^(?:2 )?6(?: 2)?$/u : /^(?:2|6|2 6)$/u);
     if (scenario === 'first-boot')
       expect(sentences.length - 1, sentences.join('\n')).toBeLessThanOrEqual(CHANGES_MAX);
     if (!isFixable) return;
     await simulation.screen.press('F');
     await sayYes(simulation.screen);
     const fix = await watchHeader(simulation, { seconds: 120, lagMs });
-    expect(fix.heights).toEqual([6]);
+    expect(fix.heights).toEqual([6, 2]);
     // The first sentence of the fix is a change, too.
     expect(fix.sentences.length, fix.sentences.join('\n')).toBeLessThanOrEqual(CHANGES_MAX);
     expect(fix.sentences.at(-1)).toContain(ARE_HEALTHY);

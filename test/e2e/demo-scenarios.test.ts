@@ -1,5 +1,5 @@
 /** Opens scenarios of the demo in the built program. */
-import { it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { launch } from './driver.ts';
 
 it('plays the recording of web-site from the bundle', async () => {
@@ -16,4 +16,12 @@ it('says below the view what to try on a healthy cluster', async () => {
   const session = launch({ args: ['demo'], columns: 80, rows: 24 });
   onTestFinished(session.dispose);
   await session.until(/chainfire.*─ Try: press r .* on its nodes\./su);
+});
+
+it('opens with 15 minutes of graphs, and without "no data"', async () => {
+  // At this width, the graphs stand beside the log without a key.
+  const session = launch({ args: ['demo'], columns: 200, rows: 40 });
+  onTestFinished(session.dispose);
+  const text = await session.until(/are healthy.*CPU, peak \d.*memory, peak \d.*The last 15 min/su);
+  expect(text).not.toContain('no data');
 });

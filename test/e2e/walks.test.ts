@@ -32,7 +32,7 @@ it('README: the first screen and the keys of an outage', async () => {
   };
   await session.until(LOST);
   await session.until(
-    pattern`^ demo {2}3 nodes .* ✖ 2 .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
+    pattern`^ demo {2}3 nodes .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
   );
   // systemd has given up on both nodes. From here on, the state stands still.
   await session.until(pattern`${readLogStep('chainfire on node02, node03')}`);

@@ -52,7 +52,7 @@ describe('the console', () => {
     const cluster = await ownCluster('--speed', '20');
     const session = cluster.open();
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
-    await session.until(pattern`^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live\n.*${ARE_HEALTHY}`);
+    await session.until(pattern`^ demo {2}3 nodes +\d\d:\d\d:\d\d {2}live\n.*${ARE_HEALTHY}`);
     expect([session.alternate(), session.cursorShown()]).toEqual([true, false]);
     await cluster.ssh('node02', 'sudo systemctl stop fiberlb');
     await session.until(pattern`${downOn('FiberLB', 'node02', 'stopped')}`);

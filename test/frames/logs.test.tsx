@@ -121,7 +121,7 @@ const SHOTS: readonly Shot[] = [
       store.dispatch({ kind: 'command', command: 'page-up' });
       hearLogs(store, [{ node: 'node02', entries: [logEntry(0, 'one more')], shed: 0 }]);
     },
-    shows: ['paused, 1 new', 'line 188'],
+    shows: ['paused, 1 new', 'line 184'],
   },
   {
     name: 'logs-first',

@@ -31,7 +31,7 @@ testShots([
     situation: 'quorum-lost',
     keys: [...DOWN_TO_NODE02, ENTER, 'G'],
     shows: [
-      '◐ k8shost (wants) configuration lost',
+      '◐ k8shost (Wants=) configuration lost',
       'When Chainfire fails everywhere',
       'mitigation Stored data is replicated.',
     ],
@@ -47,7 +47,7 @@ testShots([
     situation: 'quorum-lost',
     keys: [ENTER],
     hasSnapshot: true,
-    shows: ['lost 1 of 3 votes, 2 needed', 'fault no leader'],
+    shows: ['votes 1 of 3, 2 needed: the quorum is lost', 'fault no leader'],
   },
   { name: 'detail-service-end', situation: 'healthy', keys: [ENTER, 'G'], shows: ['NoNewPrivileges=true'] },
   {

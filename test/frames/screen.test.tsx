@@ -116,7 +116,7 @@ describe('the theme', () => {
   ] as const)('%s colours the verdicts on the screen', async (name, ok, down) => {
     const store = sampleStore('quorum-lost');
     const screen = await openScreen(store, 80, 24, { ascii: false, color: 'truecolor', name });
-    expect(screen.find('✖').color).toBe(down);
+    expect(screen.find('✖ down').color).toBe(down);
     expect(screen.find('SERVICE').dim).toBe(false);
     screen.close();
     const healthy = await openScreen(sampleStore('healthy'), 80, 24, {
@@ -223,6 +223,24 @@ describe('the warning that this host is too busy', () => {
     expect(head).toContain(loss);
     screen.close();
   });
+
+  it.each([
+    ['healthy', 80, 24],
+    ['healthy', 200, 60],
+    ['quorum-lost', 80, 24],
+    ['quorum-lost', 200, 60],
+  ] as const)('is on the screen exactly once: %s at %i×%i', async (situation, columns, rows) => {
+    const store = sampleStore(situation);
+    store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
+    const screen = await openScreen(store, columns, rows);
+    expect(
+      screen
+        .lines()
+        .join('\n')
+        .match(/Local host is too busy/gu),
+    ).toHaveLength(1);
+    screen.close();
+  });
 });
 
 describe('drawing', () => {
@@ -271,19 +289,16 @@ describe('colour', () => {
     const screen = await openScreen(store, 120, 40);
     // The outage is a bar from edge to edge, and so is the selected row.
     expect([0, 119].map((column) => screen.cell(1, column).ground)).toEqual([0xaf0000, 0xaf0000]);
-    const selected = screen.lines().findIndex((line) => line.startsWith('│❯'));
-    expect([1, 74, 77].map((column) => screen.cell(selected, column).ground)).toEqual([
-      0x3a3a3a,
-      0x3a3a3a,
-      undefined,
-    ]);
+    const selected = screen.lines().findIndex((line) => line.startsWith('❯'));
+    expect([0, 119].map((column) => screen.cell(selected, column).ground)).toEqual([0x3a3a3a, 0x3a3a3a]);
     expect(screen.find('◐ configuration lost').color).toBe(ORANGE);
     expect(screen.find('⊘ blocked').dim).toBe(false);
     await screen.press('j');
     expect(screen.find(`✖ ${NO_QUORUM}`).color).toBe(VERMILLION);
     await screen.press('k');
     await screen.press('2');
-    expect(screen.find('◐ dns').color).toBe(ORANGE);
+    await screen.press('j');
+    expect(screen.find('◐ degraded').color).toBe(ORANGE);
     await screen.press('4');
     expect(screen.find('✖ down').color).toBe(VERMILLION);
     await screen.press('1');
@@ -303,7 +318,7 @@ describe('colour', () => {
   it.each(['mono', 'none'] as const)('is not needed to see the selection: %s', async (color: ColorMode) => {
     const screen = await openScreen(sampleStore('quorum-lost'), 80, 24, { ascii: true, color });
     await screen.press('j');
-    expect(screen.find('flaredb').inverse).toBe(color === 'mono');
+    expect(screen.find('5 restarts').inverse).toBe(color === 'mono');
     expect(screen.lines().filter((line) => line.startsWith('*'))).toHaveLength(1);
     expect(screen.find(`X ${NO_QUORUM}`).color).toBeUndefined();
     expect(screen.cell(1, 79).inverse).toBe(color === 'mono');

@@ -32,7 +32,18 @@ testShots([
     name: 'tree-healthy',
     situation: 'healthy',
     hasSnapshot: true,
-    shows: [healthySentence(9, 3), '30 checks pass.', '42 VMs'],
+    shows: [healthySentence(9, 3), '42 VMs'],
+  },
+  {
+    name: 'blind-spots',
+    situation: 'healthy',
+    keys: palette('blind spots'),
+    shows: [
+      'No blind spot is known',
+      '30 checks pass.',
+      '●●● 3 of 3 votes',
+      'The next certificate expires on',
+    ],
   },
   {
     name: 'tree-quorum-lost',
@@ -84,13 +95,14 @@ testShots([
     name: 'tree-node-lost',
     situation: 'node-lost',
     hasSnapshot: true,
-    shows: [unreachableNode('node02'), '✖ no answer', 'check power and network of node02'],
+    shows: [unreachableNode('node02'), '2 of 3 up ● ✖ ●', 'check power and network of node02'],
   },
   {
     name: 'tree-node-late',
     situation: 'node-late',
-    shows: ['✖ timeout', 'Node node02 · answers ssh, but none of 10 checks in time'],
+    shows: ['iam ◐ degraded: 2 of 3 up ● ⊘ ●', 'Node node02 · answers ssh, but none of 10 checks in time'],
   },
+  { name: 'tree-node-late-wide', situation: 'node-late', size: [120, 40], shows: ['● ✖ timeout ●'] },
   {
     name: 'tree-all-late',
     situation: 'all-late',
@@ -103,7 +115,7 @@ testShots([
     name: 'tree-starting',
     situation: 'starting',
     hasSnapshot: true,
-    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting 0 of 3 votes'],
+    shows: ['Cluster is starting: 3 of 27 instances ready.', '◌ starting: 0 of 3 votes'],
   },
   { name: 'tree-unseen', situation: 'unseen', shows: ['Checking 3 nodes …', '? unknown no data yet'] },
   {
@@ -179,12 +191,17 @@ testShots([
     keys: [...palette('rerun')],
     shows: ['❯rerun off: nothing here has failed'],
   },
-  { name: 'tree-marked', situation: 'healthy', keys: ['l', ' '], shows: ['3 marked', '├─◆ node01'] },
+  {
+    name: 'tree-marked',
+    situation: 'healthy',
+    keys: ['l', ' '],
+    shows: ['3 instances marked', '├─◆ node01'],
+  },
   {
     name: 'nodes-marked',
     situation: 'healthy',
     keys: ['2', 'l', ' ', 'j', ' '],
-    shows: ['2 marked · chainfire', 'node01 ● ok ssh up ●◆'],
+    shows: ['2 instances marked · chainfire', 'node01 ● ok ssh up ◆'],
   },
   {
     name: 'actions-rollout',
@@ -214,7 +231,7 @@ testShots([
     situation: 'quorum-lost',
     keys: ['2', 'j', 'l'],
     hasSnapshot: true,
-    shows: ['IN TROUBLE', 'chainfire on node02 ✖ down'],
+    shows: ['◐ chainfire, flaredb, iam, flashdns', 'chainfire on node02: [log]'],
   },
   { name: 'nodes-lost', situation: 'node-lost', keys: ['2', 'n'], shows: ['❯node02 ✖ no reply ssh fails'] },
   {
@@ -318,7 +335,12 @@ testShots([
     situation: 'healthy',
     prepare: withTwoLeaders,
     hasSnapshot: true,
-    shows: [twoLeadersSentence('Chainfire', 'node01', 'node03'), '◐ leader ● ◐ leader'],
+    shows: [
+      twoLeadersSentence('Chainfire', 'node01', 'node03'),
+      '◐ ● ◐',
+      'node01 ◐ degraded leader',
+      'node03 ◐ degraded leader',
+    ],
   },
   {
     name: 'two-leaders-nodes',
@@ -332,7 +354,7 @@ testShots([
     situation: 'healthy',
     keys: [ENTER],
     prepare: withTwoLeaders,
-    shows: ['disputed 3 of 3 votes, but not from one cluster', 'members see different sizes'],
+    shows: ['votes 3 of 3, but not from one cluster', 'members see different sizes'],
   },
   {
     name: 'tree-banner',

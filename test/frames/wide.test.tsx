@@ -44,20 +44,21 @@ const SHOTS: readonly Shot[] = [
     situation: 'healthy',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['latency: ', 'node02 / will be full in 1 h'],
+    shows: ['node02 health ● ok 8 ms', 'note: node02 · / will be full in 1 h'],
   },
   {
     name: 'hosts-tree-healthy-tall',
     situation: 'healthy',
     size: [100, 45],
-    shows: ['latency: ', 'node02 / will be full in 1 h'],
+    keys: ['\t', '\t'],
+    shows: ['health check, peak 8 ms', 'note: node02 · / will be full in 1 h'],
   },
   {
     name: 'hosts-tree-healthy-large',
     situation: 'healthy',
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['Chainfire ● ok', 'held 3 of 3 votes'],
+    shows: ['chainfire: [checks]', '─ graphs ─', 'health check, peak 8 ms'],
   },
   {
     name: 'hosts-node-large',
@@ -65,13 +66,13 @@ const SHOTS: readonly Shot[] = [
     keys: ['2', 'j', ENTER],
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['Usage, last 15 min', 'disk: 68 %'],
+    shows: ['Usage, last 1 min', 'disk, peak 68 %'],
   },
   {
     name: 'hosts-tree-two-hundred',
     situation: 'two-hundred-nodes',
     size: [120, 40],
-    shows: ['nodes: the worst 4 of 200'],
+    shows: ['node065 degraded dns check: timeout ● 196 ok'],
   },
   {
     name: 'hosts-nodes-two-hundred',
@@ -85,7 +86,7 @@ const SHOTS: readonly Shot[] = [
     situation: 'quorum-lost',
     size: [120, 40],
     hasSnapshot: true,
-    shows: ['log of chainfire', 'recent changes', 'how it began'],
+    shows: ['chainfire: [log]', 'bad magic at offset 4096'],
   },
   {
     name: 'hosts-tree-instance',
@@ -100,7 +101,7 @@ const SHOTS: readonly Shot[] = [
     situation: 'forty-nodes',
     keys: ['n'],
     size: [200, 60],
-    shows: ['nodes: the worst 12 of 40', '● 38 ok'],
+    shows: ['node23 ✖ down refused', '● 38 ok'],
   },
   {
     name: 'hosts-nodes',
@@ -108,7 +109,7 @@ const SHOTS: readonly Shot[] = [
     keys: ['2', 'j'],
     size: [200, 60],
     hasSnapshot: true,
-    shows: ['Chainfire FlareDB IAM', '◐ no leader', 'Usage, last 15 min'],
+    shows: ['chainfire flaredb iam', '✖ exit 3', 'Usage, last 1 min'],
   },
   {
     name: 'hosts-node',
@@ -139,7 +140,7 @@ describe('the home view of a large terminal', () => {
     withHour(store);
     const screen = await openScreen(store, ...LARGE);
     const titles = (): readonly number[] =>
-      ['SERVICE', 'DISK', 'log of chainfire'].map((title) =>
+      ['SERVICE', '─ graphs', 'chainfire: [log]'].map((title) =>
         screen.lines().findIndex((line) => line.includes(` ${title} `)),
       );
     const log = async (text: string, length: number): Promise<void> => {

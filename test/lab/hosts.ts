@@ -227,9 +227,9 @@ const deskWith = (
 /** Waits until the console has the answer of systemd on each host, without which it refuses actions. Ends in the tree. */
 export const untilConnected = async (session: ProcessSession, link = 'ssh up'): Promise<void> => {
   await session.press('2');
-  // The bar of memory comes from the same answer as the states of the units.
+  // The memory usage comes from the same answer as the states of the units.
   await session.until((text) =>
-    nodes.every((node) => new RegExp(`${node} .* (?:${link}) .*\\d %`).test(text)),
+    nodes.every((node) => new RegExp(`${node} .*\\d % .*(?:${link})`).test(text)),
   );
   await session.press('1');
 };

@@ -39,12 +39,13 @@ const take = (name: Name, { terminal }: Screen): void => compare(name, screenToS
 it('shows a calm cluster, and a confirmation', async () => {
   // The curves need minutes, which pass faster with few checks.
   const config = { poll: { interval: '20s' } };
-  const { screen, skip } = await openScene({ columns: 132, rows: 42, config });
+  const { screen, skip } = await openScene({ columns: 120, rows: 37, config });
   await skip(610_000);
-  await screen.until(patternWith('su')`${ARE_HEALTHY}.*recent changes`);
+  await screen.press(':', 'fiberlb', 'enter', 'tab');
+  await screen.until(patternWith('su')`${ARE_HEALTHY}.*PATH`);
   take('calm', screen);
   await screen.resize(80, 24);
-  await screen.press('l', 'j', 'j', 'r');
+  await screen.press('g', 'l', 'j', 'j', 'r');
   await screen.until(READY_FOR_YES);
   take('confirmation', screen);
 });
@@ -86,7 +87,7 @@ it('shows a first boot, and its join step that fails', async () => {
 
 it('shows a recorded fault of a real web site', async () => {
   const recording = resolve('test/fixtures/corpus/forgotten-transaction-blocks-the-orders');
-  const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 24 });
+  const { screen, skip } = await openScene({ args: ['replay', recording], columns: 132, rows: 34 });
   await skip(115_000);
   await screen.until(/requests fail.*waits for a lock/su);
   take('web-site', screen);

@@ -30,6 +30,7 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
   logs: ['1', 'L'],
   impact: ['1', ':', 'impact', 'enter'],
   steps: ['1', ':', 'next steps', 'enter'],
+  'blind-spots': ['1', ':', 'blind spots', 'enter'],
   help: ['1', '?'],
   palette: ['1', ':'],
   confirmation: ['1', 'r'],

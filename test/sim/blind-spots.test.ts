@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { palette } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
 
@@ -58,7 +59,9 @@ it('shows a refused question in the header and on the page of the node, until it
     /Blind spots\n {2}node02 {2}disks and memory: the node refuses the command\n +if its key has a forced/u,
   );
   const screen = await cluster.open();
-  expect(await screen.until('Cannot read on node02: disks and memory')).toMatch(HEALTHY);
+  await screen.until(/are healthy\. +1 blind spot/u);
+  await screen.press(...palette('blind spots'));
+  expect(await screen.until(/disks and memory on node02: .*\s+remedy +if its key/u)).toMatch(HEALTHY);
   await screen.press('2', 'down', 'enter');
   await screen.until(/blind spot +disks and memory: the node refuses the command\s+if its key/u);
   cluster.wires.intercept = undefined;
@@ -90,7 +93,9 @@ it('shows a check that cannot run in doctor, in status and in the console', asyn
   const { nodes } = JSON.parse((await cluster.run('status', '--json')).stdout);
   expect(nodes[0].blindSpots).toEqual([{ subject: 'IAM', why, remedy }]);
   const screen = await cluster.open();
-  await screen.until('Not fully checked: IAM.');
+  await screen.until(/\d blind spot/u);
+  await screen.press(...palette('blind spots'));
+  await screen.until(/IAM on node01: its check cannot log in\s+remedy +create the user/u);
   await screen.press('2', 'enter');
   await screen.until(/blind spot +IAM: its check cannot log in\s+create the user/u);
 });
@@ -143,8 +148,10 @@ it('does not take the silence of journalctl for an empty journal', async () => {
   };
   expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
   const screen = await cluster.open();
-  await screen.until('Cannot read on all 3 nodes: errors in the logs');
-  await screen.press('L');
+  await screen.until(/\d blind spot/u);
+  await screen.press(...palette('blind spots'));
+  await screen.until('errors in the logs on all 3 nodes');
+  await screen.press('1', 'L');
   await screen.until('no permission to read the journal');
 });
 
@@ -159,7 +166,10 @@ it('does not take the lines of the account for the whole journal, and blames no 
       : undefined;
   };
   expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
-  await (await cluster.open()).until('Cannot read on all 3 nodes: errors in the logs (no permission');
+  const screen = await cluster.open();
+  await screen.until(/\d blind spot/u);
+  await screen.press(...palette('blind spots'));
+  await screen.until('errors in the logs on all 3 nodes: no permission');
 });
 
 it('acts as root without sudo', async () => {

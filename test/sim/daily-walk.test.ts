@@ -40,7 +40,7 @@ it('rolls a restart out, finds it in the events and the journals, and announces 
   await press(':what if', /What if flashdns/u);
   await press('esc', /❯.*flashdns/u);
   await press('r', patternWith('su')`${restartTitle('flashdns', '3 nodes')}.*${READY_FOR_YES}`);
-  await press('Ctrl-Y', /3 of 3 done/u);
+  await press('Ctrl-Y', /3 of 3 done in/u);
   const phases = audit().map(({ phase }) => phase);
   expect(phases.join(' ')).toBe(`rollout-begin ${'intent outcome '.repeat(3)}rollout-end`);
   await press('4', /restart flashdns/u);

@@ -19,7 +19,7 @@ it('lists the processes of a node and of a service, and reads them only while th
   await screen.press('2');
   expect(listings).toBe(0);
   await screen.press('enter');
-  const page = await screen.until(/\d+ +[\d.]+ % +\d+ MiB +sleeping iam +\/usr\/bin\/iam /u);
+  const page = await screen.until(/iam +\d+ +[\d.]+ % +\d+ MiB +sleeping +\/usr\/bin\/iam /u);
   expect(page).toMatch(
     /pressure +Time that tasks wait.*uptime +\d.*kernel +6\.1.*eth0 receives \d+ KiB\/s.*vda reads/su,
   );
@@ -98,7 +98,9 @@ it('goes to a time in a log, and follows the log again', async () => {
   expect(await screen.press('/', '\u0015', '@03:00:10', 'enter')).toMatch(/paused.*❯03:00:1/su);
   await screen.press('/', '@01:00', 'enter');
   await screen.until('not following');
-  expect(lines.at(-1)).toContain(`--until=@${Date.UTC(2026, 2, 2, 1, 1) / 1000}`);
+  expect(lines.findLast((line) => line.includes('journalctl'))).toContain(
+    `--until=@${Date.UTC(2026, 2, 2, 1, 1) / 1000}`,
+  );
   await screen.press('G');
   await screen.until(/ following.*listening on :2379/su);
 });

@@ -16,9 +16,9 @@ const SMALL = { columns: 100, rows: 24 };
 
 it('follows a stop and a start by the signals of systemd, although the next poll is an hour away', async () => {
   const { screen, onNode } = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
-  expect(screen.text()).toMatch(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live$/mu);
+  expect(screen.text()).toMatch(/^ demo {2}3 nodes +\d\d:\d\d:\d\d {2}live$/mu);
   await onNode('node02', 'sudo systemctl stop k8shost');
-  await screen.until(/▸ k8shost .*✖ stopped/u, 5000);
+  await screen.until(/▸ k8shost .*\n.*node02 +✖ down +stopped/u, 5000);
   await onNode('node02', 'sudo systemctl start k8shost');
   await screen.until(HEALTHY, 30_000);
   await onNode('node02', 'sudo systemctl stop chainfire');
@@ -28,7 +28,7 @@ it('follows a stop and a start by the signals of systemd, although the next poll
   expect(await screen.press('4')).toMatch(/chainfire@node02 .*down/u);
 });
 
-it('says first that this host is too busy, blames no node for it, and still reports a stopped service', async () => {
+it('says that this host is too busy, blames no node for it, and still reports a stopped service', async () => {
   const { screen, clock, world } = await openSimulated(SMALL);
   const starve = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
@@ -38,13 +38,14 @@ it('says first that this host is too busy, blames no node for it, and still repo
   };
   await starve(20);
   expect(screen.text()).toMatch(
-    pattern`Local host is too busy .*\n.*${healthySentence(9, 3)}\n.*each node is checked every \d+ s\.`,
+    patternWith(
+      'su',
+    )`${healthySentence(9, 3)}.*─ note: Local host is too busy: each node is checked every \d+ s\.`,
   );
   world.request('node02', 'stop', 'novanet.service');
   await starve(15);
-  expect(screen.text()).toMatch(
-    patternWith('su')`Local host is too busy.*${downOn('NovaNET', 'node02', 'stopped')}`,
-  );
+  expect(screen.text()).toContain(downOn('NovaNET', 'node02', 'stopped'));
+  expect(screen.text().match(/Local host is too busy/gu)).toHaveLength(1);
   const faults = (await screen.press('4'))
     .split('\n')
     .filter((line) => /→\S? (?:degraded|down|unknown)/u.test(line));

@@ -1,42 +1,89 @@
-/** Tests the panes of the home view on an ordinary day, and when an outage begins. */
+/** Tests the header, the tree and the pane of the home view on an ordinary day, and when an outage begins. */
+
 import { expect, it } from 'vitest';
-import { openSimulated } from './harness/simulated.ts';
+import { HEALTHY } from '../helpers/screen-text.ts';
+import { openSimulated, type Screen } from './harness/simulated.ts';
 
-const rowOf = (text: string, title: string): number =>
-  text.split('\n').findIndex((line) => line.includes(`╭─ ${title}`));
+const headerRows = (text: string): number => text.split('\n').findIndex((line) => line.includes('1 tree'));
 
-it('fills every pane without a key, holds still under the cursor, and turns to the cause', async () => {
+const openTab = async (screen: Screen, name: string): Promise<string> => {
+  await screen.until(new RegExp(`^─ .*:.*\\b${name}\\b`, 'mu'));
+  for (let turn = 0; turn < 8 && !screen.text().includes(`[${name}]`); turn++) await screen.press('tab');
+  return screen.text();
+};
+
+it('has a header of two rows, which grows for an incident and shrinks after it', async () => {
   const { screen, onNode } = await openSimulated({ hasRoutine: true });
-  await screen.until(/next timers[\s\S]*recent changes[\s\S]*chrony\.conf/u);
-  const calm = await screen.until(
-    /chainfire .* [MG]iB +[⣀-⣿]+ .* % +[⣀-⣿]+[\s\S]*fiberlb .* \d\d +[⣀-⣿]+ +0 %/u,
-  );
-  expect(calm).toMatch(/chainfire, last 15 min.*\n.*memory: \d+ MiB .*CPU: .*latency: 2 ms/u);
-  expect(calm).toMatch(/log of chainfire[\s\S]*saved snapshot/u);
-  expect(calm).toMatch(/node02 ■+·+ \d\d %/u);
-  expect(calm).toMatch(/\d+–\d+ VMs\/node/u);
-  await screen.press('j');
-  expect(rowOf(await screen.until('log of flaredb', 200), 'log of flaredb')).toBe(
-    rowOf(calm, 'log of chainfire'),
-  );
+  const calm = await screen.until(/are healthy\. +\d+ req\/s +0 % errors +p95 \d+ ms/u);
+  expect(headerRows(calm)).toBe(2);
+  expect(await screen.press(':', 'blind', 'enter')).toMatch(/Healthy since [\d:]+ or earlier\./u);
+  await screen.press('1');
 
   await onNode('node02', 'sudo systemctl stop k8shost');
-  await screen.until('✖ stopped');
-  const broken = await screen.press('n');
-  expect(broken).toMatch(/│ K8sHost {2}◐ degraded[\s\S]*log of k8shost/u);
-  expect(broken).not.toContain('next timers');
-  expect(rowOf(broken, 'nodes')).toBe(rowOf(calm, 'nodes'));
-  for (const text of [calm, broken]) expect(text).toMatch(/STATE +node01 +node02 +node03/u);
+  const broken = await screen.until(/❯.*k8shost.*\n.*node02 +✖ down +stopped/u);
+  expect(broken).toContain('─ k8shost: [log]');
+  expect(headerRows(broken)).toBe(7);
+
+  await onNode('node02', 'sudo systemctl start k8shost');
+  expect(headerRows(await screen.until(HEALTHY))).toBe(2);
+  expect(await screen.press(':', 'blind', 'enter')).toMatch(/Healthy since [\d:]+\./u);
 });
 
-it('dates a log line of another day, and has no pane for changes while there are none', async () => {
+it('offers only tabs with content, and keeps the chosen one while the cursor moves', async () => {
+  const { screen, wires } = await openSimulated({ hasRoutine: true });
+  await screen.until(/─ chainfire: \[log\] checks {2}processes {2}graphs +─.*saved snapshot/su);
+  expect(await openTab(screen, 'checks')).toMatch(/node01 +health +● ok +\d+ ms/u);
+  expect(JSON.stringify(wires.sent)).not.toContain('/proc/diskstats');
+  await openTab(screen, 'processes');
+  await screen.press('j');
+  await screen.until(/flaredb: .*\[processes\].*2479\/tcp +all addresses.*\/usr\/bin\/flaredb/su);
+});
+
+it('shows the failing path by node, and the errors of a whole level by pattern', async () => {
+  const { screen } = await openSimulated({ scenario: 'failing-requests' });
+  await screen.until(/requests fail/u);
+  expect(await openTab(screen, 'requests')).toMatch(
+    /PATH.*\n \/api\/v1\/vms\S* +node\[01-03\].*\n +node02 +[\d.]+ +\d{2,3} % +0 % +\d+ ms\n +node0\d +[\d.]+ +0 %/u,
+  );
+  await openTab(screen, 'errors');
+  await screen.press('h');
+  await screen.until(
+    /level 3: .*\[errors\].*\n COUNT.*\n +\d+ +fiberlb +node02 +[\d:]{8} +[\d:]{8} +no connection to a backend/u,
+  );
+});
+
+it('lets the time axis of the graphs grow from one minute', async () => {
+  const { screen, clock } = await openSimulated();
+  expect(await openTab(screen, 'graphs')).toContain('The last 1 min');
+  await clock.advance(190_000);
+  expect(screen.text()).toContain('The last 3 min');
+});
+
+it('gives a service the same memory in the tree and in the units view', async () => {
   const { screen } = await openSimulated();
-  expect(await screen.until(/│ \d\d [A-Z][a-z]{2} \d\d:\d\d:\d\d {2}node0/u)).not.toContain('recent changes');
+  await screen.press('3');
+  await screen.until(/chainfire +running +node\[01-03\].* MiB/u);
+  const memoryIn = (text: string) => /chainfire .* (\d+ MiB)/u.exec(text)?.[1];
+  expect(memoryIn(await screen.press('p'))).toBe(memoryIn(await screen.press('1')));
+});
+
+it('finds a service by its port', async () => {
+  const { screen } = await openSimulated();
+  const text = await screen.press('/', '2479');
+  expect(text).toMatch(/❯.*flaredb/u);
+  expect(text).not.toContain('chainfire');
+});
+
+it('dates a log line of another day', async () => {
+  const { screen } = await openSimulated();
+  await screen.until(/^ \d\d [A-Z][a-z]{2} \d\d:\d\d:\d\d {2}node0/mu);
 });
 
 it('shows the log of a failed step', async () => {
   const { screen } = await openSimulated({ scenario: 'join-failure', speed: 20 });
   await screen.until('already in use');
   await screen.press('1');
-  await screen.until(/log of flaredb-cluster-join.*(?:\n.*)*\n│ [\d:]+ {2}node03 {2}flaredb-cluster-join/u);
+  await screen.until(
+    /flaredb-cluster-join on node03: \[log\].*\n [\d:]+ {2}node03 {2}flaredb-cluster-join/su,
+  );
 });

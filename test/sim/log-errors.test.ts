@@ -115,7 +115,8 @@ it('says that a flood is not read in full, and asks the node no more for it', as
   const simulation = await openSimulated(SMALL);
   const { screen, clock, wires } = simulation;
   logAgainAndAgain(simulation, 'iam', 'served a request', 300);
-  await screen.until('Cannot read on node02: errors in the logs (lines come too fast');
+  await screen.press(...palette('blind spots'));
+  await screen.until('errors in the logs on node02: lines come too fast');
   const before = wires.sent.length;
   await clock.advance(10_000);
   expect(wires.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);

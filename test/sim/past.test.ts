@@ -95,7 +95,7 @@ it('gives each of several incidents in quick succession its own title and cause'
   expect(stdout.match(/(?<=^### Cause\n\n)\w+/gmu)).toEqual(['fiberlb', 'novanet', 'flashdns']);
   expect(stdout).not.toContain('other fault');
   const screen = await open([], SMALL);
-  await screen.until(/earlier .*FlashDNS is/u);
+  await screen.until(/earlier: .*FlashDNS is/u);
   await screen.press(':', 'how it began', 'enter');
   await screen.until(/flashdns@node02 changed first/u);
 });

@@ -55,14 +55,16 @@ const dependenciesText = ({ title, requires = [], wants = [], after }: ServiceFa
   const name = title.toLowerCase();
   const dependants = SERVICES.flatMap((other) =>
     (['requires', 'wants'] as const).flatMap((by) =>
-      other[by]?.includes(name) ? `● ${other.title.toLowerCase()} (${by})` : [],
+      other[by]?.includes(name)
+        ? `● ${other.title.toLowerCase()} (${by === 'wants' ? 'Wants' : 'Requires'}=)`
+        : [],
     ),
   );
   return words(
     field(
       'depends on',
-      ...requires.map((one) => `● ${one} (requires)`),
-      ...wants.map((one) => `● ${one} (wants)`),
+      ...requires.map((one) => `● ${one} (Requires=)`),
+      ...wants.map((one) => `● ${one} (Wants=)`),
     ),
     field('comes after', ...after),
     field('dependants', ...dependants),
@@ -72,12 +74,12 @@ const dependenciesText = ({ title, requires = [], wants = [], after }: ServiceFa
 const aboutText = (facts: ServiceFacts): string =>
   words(
     facts.purpose,
-    field('critical', facts.critical === undefined ? 'no' : `yes: ${facts.critical}`),
+    facts.critical === undefined ? '' : `critical yes: ${facts.critical}`,
     `unit ${facts.title.toLowerCase()}.service, type ${facts.type}`,
     field('ports', ...facts.ports),
-    facts.mitigations.includes('Raft quorum (3/5)') ? 'quorum documented as 3/5' : '',
+    facts.mitigations.includes('Raft quorum (3/5)') ? 'quorum the documentation requires 3 of 5 members' : '',
     field('data', facts.data),
-    `starts in about ${facts.start}`,
+    `start time expected to be about ${facts.start}`,
     field('stores in', facts.backend),
   );
 

@@ -159,7 +159,7 @@ it('gives the chain from slow requests, through each service, to the limit', asy
     {
       kind: 'cpu-limit',
       chain: [
-        { subject: 'users', evidence: expect.stringContaining('instead of 35 ms') },
+        { subject: 'users', evidence: expect.stringContaining('instead of 36 ms') },
         { subject: 'fiberlb@node02', basis: 'observed-wait' },
         { subject: 'iam@node02', basis: 'observed-wait' },
         { subject: 'flaredb on node02', evidence: 'it is throttled by CPUQuota=5%' },

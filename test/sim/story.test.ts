@@ -19,7 +19,7 @@ const SMALL = { columns: 80, rows: 24 };
 it('tells a first boot on a busy host in one sentence', async () => {
   const simulation = await openSimulated({ ...SMALL, scenario: 'first-boot' });
   const seen = await watchHeader(simulation, { seconds: 120, until: HEALTHY, lagMs: 2000 });
-  expect(seen.heights).toEqual([6]);
+  expect(seen.heights).toEqual([2, 6, 2]);
   expect(seen.sentences.slice(-2)).toEqual([
     'Booting nodes: of steps done, about : left.',
     withoutNumbers(healthySentence(9, 3)),
@@ -56,7 +56,7 @@ it('keeps its next step in a crash loop, and tells the fix in one sentence', asy
     withoutNumbers(healthySentence(9, 3)),
   ]);
   expect(fix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);
-  expect([...loop.heights, ...fix.heights]).toEqual([6, 6]);
+  expect([...loop.heights, ...fix.heights]).toEqual([6, 6, 2]);
 });
 
 it('does not hide a fault on another node behind its own restart', async () => {

@@ -12,7 +12,7 @@ const isList = ({ line }: { readonly line: string }): boolean => line.includes('
 it('keeps its cursor and its own filter', async () => {
   const { screen } = await openSimulated(SMALL);
   expect(await screen.press('3', '/', 'timer', 'enter', 'j')).toMatch(
-    /❯. certbot\.timer {2,}next in.*node01 \+2/u,
+    /❯. certbot\.timer {2,}next in.*node\[01-03\]/u,
   );
   expect(await screen.press('1')).toContain('flashdns');
   expect(await screen.press('3')).toMatch(/❯. certbot\.timer/u);
@@ -131,5 +131,5 @@ it('keeps the cursor on a stopped unit when it stops on an earlier node, too', a
   await screen.until(/❯✖ novanet/u);
   await screen.press('j', 'k');
   await onNode('node01', 'sudo systemctl stop novanet');
-  await screen.until(/❯✖ novanet .*node01/u);
+  await screen.until(/❯✖ novanet .*node\[01-02\]/u);
 });

@@ -11,6 +11,7 @@ import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, isStandby } from '../../model/lookup.ts';
 import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
+import { plural } from '../../model/text/durations.ts';
 import { staysDown } from '../../model/unit.ts';
 import { afterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
@@ -141,7 +142,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     });
   };
   const separate = targets.map((target) => planStep(target, []));
-  // The first step gives the name to type, which for an ad hoc command should not depend on who leads.
+  // An ad hoc command runs everywhere at once, so its nodes keep the order of the inventory.
   const independent = isAdHoc(input.own) ? separate : inOrder(cluster, separate, (plan) => plan);
   const standsBy = (target: ActionTarget): boolean =>
     target.kind === 'instance' && isStandby(instanceAt(cluster, target));
@@ -182,6 +183,8 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   return {
     ...request,
     ...totals,
+    // The name of one node must not confirm a command that runs on many at once.
+    ...(isAdHoc(input.own) && plans.length > 1 && { typed: plural(plans.length, 'node') }),
     gated,
     leftOut,
     why: interrupts ? orderSummary(totals.steps.map(({ role }) => role)) : '',

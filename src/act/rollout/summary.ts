@@ -2,6 +2,7 @@
 
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/own-command.ts';
 import { endedWell } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
@@ -21,7 +22,7 @@ const labelled = (label: string, names: readonly string[]): readonly string[] =>
 /** Names a step, with the reason why a fix does not run it now, or else with its role if it is a leader. */
 const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): string => {
   const why = plan.verb === 'fix' && step.state === 'waiting' ? whyNotNow(cluster, step.plan) : undefined;
-  const remark = why ?? (step.role === 'leader' ? 'leader' : undefined);
+  const remark = why ?? (step.role === 'leader' && !isAdHoc(plan.own) ? 'leader' : undefined);
   return `${stepLabel(plan, step.plan.target)}${remark === undefined ? '' : ` (${remark})`}`;
 };
 

@@ -11,6 +11,7 @@ import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import { serveUnitLists } from '../../app/unit-lists.ts';
 import { serveUnwatchedUnits } from '../../app/unwatched-units.ts';
+import { serveVersions } from '../../app/versions.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
@@ -229,6 +230,7 @@ const onTerminal = async (
   const unitLists = serveUnitLists(app, clock);
   const unwatchedUnits = serveUnwatchedUnits(app, clock);
   const stopActivities = serveActivities(app);
+  const stopVersions = serveVersions(app, clock);
   const foregroundEffects = lendingEffects(app, view, screen, lender, context);
   const terminal: EffectHandlers<TerminalEffectKind> = {
     quit: close,
@@ -265,6 +267,7 @@ const onTerminal = async (
   unitLists.close();
   unwatchedUnits.close();
   stopActivities();
+  stopVersions();
   stopped.removeEventListener('abort', close);
   takeCrashes(undefined);
   if (crash !== undefined) throw crash;

@@ -4,17 +4,10 @@
  */
 
 import { marker } from '../../observe/systemd/parts.ts';
+import { PATHS, requestsAt } from '../sim/usage.ts';
 import { done, type Reply, type Shell } from './reply.ts';
 
 const BYTES_PER_SECOND = 4096;
-const USUAL_MS = 35;
-/** Each path with its average requests per second, and the capability of the topology that its requests need. */
-const PATHS = [
-  { path: '/api/v1/vms', rate: 9, capability: 'create-vms' },
-  { path: '/api/v1/volumes', rate: 6, capability: 'volumes' },
-  { path: '/api/v1/networks', rate: 3, capability: 'networks' },
-  { path: '/api/v1/tokens', rate: 4, capability: 'authentication' },
-];
 
 /** The node logs requests while its front service is serving, and has no log before that service's first start. */
 const logOf = ({ world, manager }: Shell) => {
@@ -40,11 +33,11 @@ const countsAt = ({ world, node, manager, wallMs }: Shell, second: number, isDat
   const atMs = manager.bootAtMs + second * 1000;
   const time = isDated ? Math.floor(wallMs(atMs) / 5000) * 5 : 0;
   const slow = world.faultsOn(node, 'slow').find(({ sinceMs = Infinity }) => sinceMs <= atMs);
-  const rows = PATHS.map(({ path, rate, capability }, index) => {
-    const count = Math.round(rate * (1 + 0.3 * Math.sin(second / 40 + index)));
+  const rows = requestsAt(second).map(({ path, count, ms, capability }) => {
+    const tookMs = ms + (slow?.delayMs ?? 0);
     const fails = world.faultsOn(node, 'bad-gateway').some((one) => one.path === path && one.sinceMs <= atMs);
     const status = world.outages.failsAt(capability, atMs) ? 503 : 200;
-    return `requests ${time} 1 ${path} ${fails ? 502 : status} - - ${count} ${USUAL_MS + (slow?.delayMs ?? 0)}\n`;
+    return `requests ${time} 1 ${path} ${fails ? 502 : status} - - ${count} ${tookMs} ${tookMs}:${count}\n`;
   });
   return rows.join('');
 };

@@ -72,3 +72,23 @@ export const countAt = (node: NodeName, field: string, example: number, nowMs: n
         example *
           drift(`${field} of ${node}`, nowMs, { usual: [0.7, 1.3], swing: 0.08, holdMs: 2 * MINUTE_MS }),
       );
+
+/** Each path with its average requests per second and duration, and the capability that its requests need. */
+export const PATHS = [
+  { path: '/api/v1/vms', rate: 9, usualMs: 35, capability: 'create-vms' },
+  { path: '/api/v1/volumes', rate: 6, usualMs: 48, capability: 'volumes' },
+  { path: '/api/v1/networks', rate: 3, usualMs: 27, capability: 'networks' },
+  { path: '/api/v1/tokens', rate: 4, usualMs: 12, capability: 'authentication' },
+];
+
+/** The requests that a healthy node gets in this second of its uptime, and how long they take. */
+export const requestsAt = (second: number) =>
+  PATHS.map(({ path, rate, usualMs, capability }, index) => {
+    const load = Math.sin(second / 40 + index);
+    return {
+      path,
+      capability,
+      count: Math.round(rate * (1 + 0.3 * load)),
+      ms: Math.round(usualMs * (1 + 0.1 * load)),
+    };
+  });

@@ -150,12 +150,17 @@ export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHe
   return `${what} since ${since}${earlier}: ${failuresText(failures)}${durationText(failing, cluster)} (${where})`;
 };
 
+/** The traffic of the service that users call, which is taken to be the highest one that logs requests. */
+export const frontTraffic = (cluster: ClusterHealth) => {
+  const levelOf = (name: ServiceName): number => serviceByName(cluster.topology, name)?.level ?? 0;
+  return [...trafficByService(cluster)]
+    .map(([service, all]) => ({ service, all, perSecond: all.reduce((sum, one) => sum + one.perSecond, 0) }))
+    .toSorted((one, other) => levelOf(other.service) - levelOf(one.service))[0];
+};
+
 /** Says that the service that users call answers its requests; undefined if no access log shows that. */
 export const trafficText = (cluster: ClusterHealth): string | undefined => {
-  const levelOf = (name: ServiceName): number => serviceByName(cluster.topology, name)?.level ?? 0;
-  const [front] = [...trafficByService(cluster)]
-    .map(([service, all]) => ({ service, all, perSecond: all.reduce((sum, one) => sum + one.perSecond, 0) }))
-    .toSorted((one, other) => levelOf(other.service) - levelOf(one.service));
+  const front = frontTraffic(cluster);
   // Requests that hang are not logged, so success is claimed only if no instance has failures or has stopped logging.
   const isDoubtful = instanceTraffic(cluster).some(({ failures, silence }) => failures.length > 0 || silence);
   if (front?.all.some(({ isIncomplete, singleClientShare }) => isIncomplete || singleClientShare))

@@ -23,7 +23,7 @@ import { usersImpact } from './users.ts';
 type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
 
 /** Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health check. */
-const depthOf = (services: readonly Service[]): string | undefined => {
+export const depthOf = (services: readonly Service[]): string | undefined => {
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
   const ports = services.length - byCheck - bySystemd;

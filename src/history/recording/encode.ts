@@ -12,6 +12,7 @@ import { mayExplain } from '../../logs/error-line.ts';
 import { filterRecords } from '../../logs/records.ts';
 import type { Action } from '../../model/action.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
+import { serversOf } from '../../model/checks/kinds.ts';
 import type {
   CheckFacts,
   Cluster,
@@ -132,7 +133,8 @@ const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
   if (!isAlike(before, result) || !isLikeLatency(before, result, target)) return false;
   if (share(before.answer, result.answer) === before.answer) return true;
-  if (!result.ok || !before.ok) return false;
+  if (!result.ok || !before.ok || !isDeepStrictEqual(serversOf(before.answer), serversOf(result.answer)))
+    return false;
   const reading = readAnswer(target.spec, before);
   return share(reading, readAnswer(target.spec, result)) === reading;
 };

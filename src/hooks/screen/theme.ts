@@ -92,7 +92,7 @@ const UNICODE = {
   /** The used and the free part of a bar. They do not touch the rows above and below. */
   meter: ['■', '·'],
   corners: ['┌', '┐', '└', '┘'] as readonly [string, string, string, string],
-  branch: { tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
+  branch: { top: '┬', tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
   arrow: '→',
   /** Points from a symptom back to its cause. */
   because: '←',
@@ -115,7 +115,7 @@ const ASCII: Symbols = {
   area: ['.', ':'],
   meter: ['#', '.'],
   corners: ['+', '+', '+', '+'],
-  branch: { tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
+  branch: { top: ',', tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
   arrow: '->',
   because: '<-',
   into: '>',

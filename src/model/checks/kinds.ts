@@ -3,7 +3,7 @@
  * recordings are derived from these entries.
  */
 import type * as z from 'zod';
-import type { Answer } from '../answer-schema.ts';
+import type { Answer, BackendServer } from '../answer-schema.ts';
 import { remoteCommand } from '../text/shell-quote.ts';
 import type {
   BodyField,
@@ -109,7 +109,7 @@ const http = checkKind({
     const json = healthyFields(fields, member);
     return { kind: 'http', status, body: JSON.stringify(json), json };
   },
-  answerText: ({ status, body }) => `${status} ${body.replace(/\s+/gu, ' ')}`.trim(),
+  answerText: ({ status, body }) => `${status} ${bodySummary(body)}`.trim(),
   errorCode: ({ status }, check) => (acceptsStatus(check, status) ? undefined : String(status)),
 });
 
@@ -353,3 +353,15 @@ export const hostPort = (host: string, port: number | string): string =>
 /** Whether the check reads the state of a load balancer's backends. */
 export const isBackendTable = (spec: AnyCheck): boolean =>
   isHttp(spec) && spec.samples?.servers !== undefined;
+
+/** The servers that the answer of a load balancer lists. */
+export const serversOf = (answer: Answer | undefined): readonly BackendServer[] =>
+  (answer?.kind === 'http' && answer.servers) || [];
+
+/** A body on one line. The markup of a web page says nothing about health, so only its title is given. */
+export const bodySummary = (body: string): string => {
+  const line = body.replace(/\s+/gu, ' ');
+  if (!/^ ?<(?:!doctype html|html|head|body)/iu.test(line)) return line;
+  const [, title] = /<(?:title|h1)>([^<]+)/iu.exec(line) ?? [];
+  return title === undefined ? '(a web page)' : `(the web page "${title.trim()}")`;
+};

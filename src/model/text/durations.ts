@@ -103,7 +103,7 @@ export const formatSize = (bytes: number): string => {
   if (bytes < MIB) return `${Math.round(bytes / 1024)} KiB`;
   return bytes < 1024 * MIB
     ? `${Math.round(bytes / MIB)} MiB`
-    : `${Number((bytes / MIB / 1024).toFixed(1))} GiB`;
+    : `${Number((bytes / MIB / 1024).toFixed(bytes < 100 * 1024 * MIB ? 1 : 0))} GiB`;
 };
 
 /** A share from 0 to 1 in whole percent: "48 %". Only exactly 0 is "0 %". */

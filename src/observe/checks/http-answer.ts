@@ -2,6 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { query } from 'jsonpath-rfc9535';
+import type { BackendServer } from '../../model/answer-schema.ts';
 import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
 import { acceptsStatus, type Check, type HttpAnswer } from '../../model/checks/kinds.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
@@ -191,16 +192,36 @@ const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
 /** How many labels a failure names. */
 const NAMED = 3;
 
+const SERVERS_KEPT = 100;
+
+/** The servers in the table or in the metrics of a load balancer. */
+const serversIn = (text: string, { by, servers }: SamplesRule): readonly BackendServer[] =>
+  [...(servers === undefined ? [] : samplesOf(text, servers))].flatMap(({ labels, value }) => {
+    const name = labels.get('svname');
+    const isCount = /^\d{1,9}$/u.test(value);
+    const state = isCount ? labels.get('state') : value;
+    if (!state || value === '0' || name === 'FRONTEND' || name === 'BACKEND') return [];
+    return {
+      backend: sanitiseLine(labels.get(by) ?? '', NAME_CHARS),
+      ...(name && { name: sanitiseLine(name, NAME_CHARS) }),
+      state: sanitiseLine(state, NAME_CHARS),
+      count: isCount ? Number(value) : 1,
+    };
+  });
+
 /** Counts the states of a backend's servers: " (1 DOWN, 2 MAINT)". Empty if the answer has none. */
-const serverStates = (text: string, { by, servers }: SamplesRule, backend: string): string => {
+const serverStates = (text: string, rule: SamplesRule, backend: string): string => {
   const counts = new Map<string, number>();
-  for (const { labels, value } of servers === undefined ? [] : samplesOf(text, servers)) {
-    if (labels.get(by) !== backend || ['FRONTEND', 'BACKEND'].includes(labels.get('svname') ?? '')) continue;
-    const [state, count] = /^\d+$/u.test(value) ? [labels.get('state'), Number(value)] : [value, 1];
-    if (state && count > 0) counts.set(state, (counts.get(state) ?? 0) + count);
-  }
+  for (const { state, count } of serversIn(text, rule).filter((server) => server.backend === backend))
+    counts.set(state, (counts.get(state) ?? 0) + count);
   return counts.size === 0 ? '' : ` (${[...counts].map(([state, n]) => `${n} ${state}`).join(', ')})`;
 };
+
+/** The servers that are not up come first, so that the limit hides none of them. */
+const keptServers = (text: string, rule: SamplesRule): readonly BackendServer[] =>
+  serversIn(text, rule)
+    .toSorted((one, other) => Number(one.state === 'UP') - Number(other.state === 'UP'))
+    .slice(0, SERVERS_KEPT);
 
 const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefined => {
   const { name, by, otherwise } = rule;
@@ -254,6 +275,7 @@ export const readReply = (
     status: reply.status,
     body: sanitiseOutput(isMetrics ? samplesText(spec, bodyText) : bodyText, BODY_KEPT_CHARS),
     ...(values !== undefined && { json: values }),
+    ...(spec.samples?.servers && { servers: keptServers(bodyText, spec.samples) }),
   };
   const wrongBody = (): ProbeFailure | undefined =>
     reply.broken ??

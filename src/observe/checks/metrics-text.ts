@@ -43,7 +43,7 @@ function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
     // Only the first two columns, which name the row, are kept. The other hundred change with every answer.
     const line = `${cells.slice(0, 2).join('/')} ${cell}`;
     // Only the first word is the value: "UP 1/3" is a server that still counts as up although it fails its checks.
-    const [value = ''] = cell.split(' ', 1);
+    const [value = ''] = cell === 'no check' ? [cell] : cell.split(' ', 1);
     yield { line, labels: { get: (label) => cells[columns.indexOf(label)] }, value };
   }
 }

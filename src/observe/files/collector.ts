@@ -12,6 +12,7 @@ import {
   type RequestHistory,
   trafficOf,
 } from '../../logs/request-history.ts';
+import { pick } from '../../model/pick.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -193,9 +194,11 @@ const datedRequests = ({ range, content }: Result, times: ReadingTimes) => {
   const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
   // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
   const weight = times.nowMs - times.previousMs > 4 * INTERVAL_MS ? 1 : 1 + skipped / bytes;
-  const requests = content.requests.map(({ path, outcome, count, othersServed, meanMs, loggedMs }) => {
-    return { path, outcome, othersServed, meanMs, count: count * weight, atMs: arrival.atMsOf(loggedMs) };
-  });
+  const requests = content.requests.map((request) => ({
+    ...pick(request, 'path', 'outcome', 'othersServed', 'meanMs', 'histogram'),
+    count: request.count * weight,
+    atMs: arrival.atMsOf(request.loggedMs),
+  }));
   const flushes = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
   return { requests, delayMs: Math.max(arrival.delayMs, ...flushes) };
 };

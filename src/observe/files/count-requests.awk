@@ -226,6 +226,21 @@ function singleClient(path,  at, who, least, result) {
   return result;
 }
 
+# Counts a duration, rounded to two significant digits. A mean would hide the slowest requests.
+function addToHistogram(key, ms,  step) {
+  if (ms < 0 || ms > 99999999) return;
+  for (step = 1; ms >= 100 * step; step *= 10) continue;
+  ms = int(ms / step + 0.5) * step;
+  if (histogram[key, ms]++ == 0) buckets[key] = buckets[key] " " ms;
+}
+
+# Returns " MS:COUNT" for each duration of these requests.
+function histogramOf(key,  ms, count, at, result) {
+  count = split(buckets[key], ms, " ");
+  for (at = 1; at <= count; at++) result = result " " ms[at] ":" histogram[key, ms[at]];
+  return result;
+}
+
 function countRequest(  path, ms, speed, isFailure, key) {
   path = section();
   if (!(path in paths)) { if (pathCount++ < PATHS_MAX) paths[path]; else path = "/*"; }
@@ -238,6 +253,7 @@ function countRequest(  path, ms, speed, isFailure, key) {
   if (marks !~ /^[-A-Za-z0-9]+$/) marks = "-";
   key = sprintf("%.0f", lastTime - lastTime % 5) " " layout " " path " " status " " marks " " isFailure " " speed;
   counts[key]++; totalMs[key] += ms;
+  if (ms != "") addToHistogram(key, ms);
 }
 
 function keepText() { text[texts++ % TEXT_LINES] = $0; }
@@ -305,7 +321,7 @@ END {
     split(key, part, " ");
     mean = part[7] == "-" ? "-" : sprintf("%.0f", int(totalMs[key] / counts[key]));
     if (!(part[3] in clients)) { verdict = singleClient(part[3]); clients[part[3]] = verdict; }
-    print "requests", part[1], part[2], part[3], part[4], part[5], (part[6] ? clients[part[3]] : "-"), counts[key], mean;
+    print "requests", part[1], part[2], part[3], part[4], part[5], (part[6] ? clients[part[3]] : "-"), counts[key], mean histogramOf(key);
   }
   for (at = texts > TEXT_LINES ? texts - TEXT_LINES : 0; at < texts; at++) print "text", substr(text[at % TEXT_LINES], 1, 2000);
   printf "read %d %d %d %d %d %.0f\n", bytes, texts, understood, unknown, successes, lastTime;

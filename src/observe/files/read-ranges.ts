@@ -116,13 +116,14 @@ export const readCommand = (ranges: readonly Range[]): Command => {
 };
 
 const REQUESTS =
-  /^requests (\d{1,10}) (\d{1,4}) (\/[\w./*-]{0,100}) (\d{1,3}) ([\w-]{1,2}) (path|log|-) (\d{1,9}) (\d{1,12}|-)$/u;
+  /^requests (\d{1,10}) (\d{1,4}) (\/[\w./*-]{0,100}) (\d{1,3}) ([\w-]{1,2}) (path|log|-) (\d{1,9}) (\d{1,12}|-)((?: \d{1,9}:\d{1,9}){0,700})$/u;
 const SUMMARY = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
 const OTHERS_SERVED = { path: 'same-path', log: 'other-paths' } as const;
 
 /** Parses one line of counts, and classifies its requests by the rules of their format. */
 const parseCounts = (line: string, formats: readonly LogFormat[]) => {
-  const [, seconds, layout, path, status, flags = '', clients, count, mean] = REQUESTS.exec(line) ?? [];
+  const [, seconds, layout, path, status, flags = '', clients, count, mean, buckets = ''] =
+    REQUESTS.exec(line) ?? [];
   if (path === undefined) return [];
   const meanMs = mean === '-' ? undefined : Number(mean);
   const { outcomes = [], mayOmitSuccesses } = formats[Number(layout) - 1] ?? {};
@@ -131,6 +132,10 @@ const parseCounts = (line: string, formats: readonly LogFormat[]) => {
     path,
     count: Number(count),
     meanMs,
+    histogram: [...buckets.matchAll(/(\d+):(\d+)/gu)].map(([, ms, times]) => ({
+      ms: Number(ms),
+      share: Number(times) / (Number(count) || 1),
+    })),
     mayOmitSuccesses,
     loggedMs: Number(seconds) && Number(seconds) * 1000 + INTERVAL_MS / 2,
     othersServed: clients === 'path' || clients === 'log' ? OTHERS_SERVED[clients] : undefined,

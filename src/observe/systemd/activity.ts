@@ -3,10 +3,13 @@
  * life, so all rates come from two readings of the kernel's counters; see proc(5). No command needs rights.
  */
 
-import type { NodeActivity, ProcessInfo, Throughput } from '../../model/activity.ts';
+import type { NodeActivity, OpenPort, ProcessInfo, Throughput } from '../../model/activity.ts';
+import { groupsOf } from '../../model/pick.ts';
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { linesOf } from './parts.ts';
 import type { NodeShell } from './shell.ts';
+import type { SocketRow } from './sockets.ts';
+import { LISTENING_COMMAND, parseSocketTable, socketsIn } from './sockets.ts';
 
 export const LIST_PROCESSES = ['ps', '-e', '--width', '800', '-o', 'pid,stat,rss,unit:200,uunit:200,args'];
 const NODE_FILES = ['/proc/uptime', '/proc/sys/kernel/osrelease', '/proc/net/dev', '/proc/diskstats'];
@@ -60,6 +63,30 @@ const countersIn = (line: string): readonly (readonly [string, string | number |
   ];
 };
 
+const LIST_CONNECTIONS = 'ss -H -n -t state established'.split(' ');
+
+const clientsAmong = (connections: readonly SocketRow[]): OpenPort['clients'] =>
+  groupsOf(connections, ({ peer }) => peer?.host)
+    .map((same) => ({ address: same[0].peer?.host ?? '', count: same.length }))
+    .toSorted((one, other) => other.count - one.count);
+
+const readPorts = async (shell: NodeShell): Promise<readonly OpenPort[]> => {
+  const sockets = socketsIn((await shell.lines(LISTENING_COMMAND, LIMITS)) ?? []);
+  const established = await shell.lines(LIST_CONNECTIONS, LIMITS);
+  const byPort = Map.groupBy(parseSocketTable(established ?? []), ({ local }) => local.port);
+  return groupsOf(sockets, ({ unit, port, protocol }) => `${unit} ${port} ${protocol}`).map((same) => {
+    const [{ unit = '', port, protocol }] = same;
+    const addresses = same.every(({ address }) => address)
+      ? [...new Set(same.flatMap(({ address }) => address ?? []))]
+      : [];
+    const connections = (byPort.get(port) ?? []).filter(
+      ({ local }) => addresses.length === 0 || addresses.includes(local.host),
+    );
+    const clients = established && protocol === 'tcp' ? clientsAmong(connections) : undefined;
+    return { unit: unit.replace(/\.socket$/u, '.service'), port, protocol, addresses, clients };
+  });
+};
+
 /** Resolves with the activity and the counters for the next call, or with the reason for a failure. Never rejects. */
 export const readActivity = async (shell: NodeShell, before: Counters | undefined) => {
   const listing = await shell.run(LIST_PROCESSES, LIMITS);
@@ -98,6 +125,7 @@ export const readActivity = async (shell: NodeShell, before: Counters | undefine
     lines.find((line) => line.startsWith(`${NODE_FILES[1]}:`)),
   ];
   const activity: NodeActivity = {
+    ports: await readPorts(shell),
     processes: processes.map((process) => ({ ...process, cpu: cpuOf(process) })),
     uptimeMs: uptime && uptime * 1000,
     kernel: kernel && sanitiseLine(kernel.slice(kernel.indexOf(':') + 1), 80),

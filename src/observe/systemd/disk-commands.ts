@@ -18,7 +18,7 @@ export type DiskCommand = {
   readonly path?: string;
 };
 
-const COLUMNS = '--output=source,size,avail,itotal,iavail,target';
+const COLUMNS = '--output=source,size,avail,itotal,iavail,used,target';
 
 /** The commands for one mount, or for all. The `df` of busybox knows neither `--output` nor `-l`. */
 const mountCommands = (isBusybox: boolean, path?: string): readonly DiskCommand[] => {

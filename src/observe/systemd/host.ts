@@ -169,7 +169,7 @@ export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
  * Matches a line of `df` about a local disk, with the columns of `--output` or with those of POSIX. Remote file
  * systems, such as `nas:/srv` and `//nas/srv`, are taken from the list of mounts instead.
  */
-const DISK = /^(?!\S*:|\/\/)\S+ +(\d+) +(?:\d+ +(\d+) +\d+%|(\d+) +(\d+|-) +(\d+|-)) +(\/.*)$/u;
+const DISK = /^(?!\S*:|\/\/)\S+ +(\d+) +(?:(\d+) +(\d+) +\d+%|(\d+) +(\d+|-) +(\d+|-)(?: +(\d+))?) +(\/.*)$/u;
 
 /**
  * `df` lists most file systems once, so their other mount points come from `mounts`. Only some of those may be
@@ -188,7 +188,8 @@ const fileSystemsIn = (
     }),
   );
   return lines.flatMap((line): FileSystem[] => {
-    const [, size, plainAvail, avail = plainAvail, ownInodes, ownFree, target] = DISK.exec(line) ?? [];
+    const [, size, plainUsed, plainAvail, avail = plainAvail, ownInodes, ownFree, used = plainUsed, target] =
+      DISK.exec(line) ?? [];
     if (target === undefined || Number(size) === 0) return [];
     const { all: inodes = ownInodes, free: freeInodes = ownFree } = inodesAt.get(target) ?? {};
     const listedPath = sanitiseLine(target, PATH_CHARS);
@@ -196,6 +197,7 @@ const fileSystemsIn = (
     const use = {
       sizeKib: Number(size),
       freeKib: Number(avail),
+      ...(used !== undefined && { usedKib: Number(used) }),
       ...(Number(inodes) > 0 && { freeInodes: Number(freeInodes) }),
     };
     if (listedMount === undefined) return [{ mounts: [listedPath], ...use }];

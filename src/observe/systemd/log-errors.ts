@@ -6,13 +6,15 @@
 import { needsAnyClue } from '../../diagnose/clues/clues.ts';
 import { skewMsOf, wallReading } from '../../logs/align-clocks.ts';
 import { PAST_MS, type Span } from '../../logs/episodes.ts';
-import { countLines, mayRepeat, repeatingErrors, type Tally } from '../../logs/error-tally.ts';
+import { countLines, errorPatterns, mayRepeat, repeatingErrors, type Tally } from '../../logs/error-tally.ts';
 import { createEchoFilter } from '../../logs/own-requests.ts';
+import type { ErrorPattern } from '../../model/log.ts';
 import type { LogLine, WallReading } from '../../model/observation.ts';
 import { foreignUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
 import type { Blindness } from './blind-spots.ts';
+import type { CollectorRun } from './collector.ts';
 import { defineCollector } from './collector.ts';
 import { withForeign } from './journal.ts';
 import { entriesOf } from './journal-line.ts';
@@ -66,6 +68,8 @@ type State = {
   /** The last failed query, and when the feed last dropped lines; monotonic ms. */
   failure?: Blindness & { readonly atMs: number; readonly withSudo: boolean };
   floodMs: number;
+  /** The patterns that were last reported, and when they were counted, monotonic ms. */
+  reported?: { readonly patterns: readonly ErrorPattern[]; readonly atMs: number };
 };
 
 /** Replaces the tally of a service with a new one that counts these lines. */
@@ -74,6 +78,34 @@ const startTally = (state: State, key: UnitName, lines: readonly LogLine[], past
   countLines(tally, state.withoutEchoes(lines));
   state.tallies.set(key, tally);
   return tally;
+};
+
+/** Every change of a count is evaluated and recorded, so the patterns are limited in number and in frequency. */
+const PATTERNS = { latest: 6, frequent: 6, everyMs: 10_000 };
+
+/** The latest patterns of one log, and the most frequent of the others. */
+const notablePatterns = (all: readonly ErrorPattern[]): readonly ErrorPattern[] => [
+  ...all
+    .slice(0, -PATTERNS.latest)
+    .toSorted((one, other) => other.count - one.count)
+    .slice(0, PATTERNS.frequent),
+  ...all.slice(-PATTERNS.latest),
+];
+
+const currentPatterns = (
+  { snapshot, clock, fileTallies }: CollectorRun,
+  state: State,
+): readonly ErrorPattern[] => {
+  const { reported, skewMs } = state;
+  if (reported?.patterns.length && clock.monotonic() - reported.atMs < PATTERNS.everyMs)
+    return reported.patterns;
+  const patterns = [...state.tallies.values(), ...fileTallies.values()]
+    .flatMap((tally) => notablePatterns(errorPatterns(tally)))
+    .map((one) =>
+      asWatched(snapshot, { ...one, firstMs: one.firstMs - skewMs, lastMs: one.lastMs - skewMs }),
+    );
+  state.reported = { patterns, atMs: clock.monotonic() };
+  return patterns;
 };
 
 export const logErrorsCollector = defineCollector({
@@ -89,7 +121,8 @@ export const logErrorsCollector = defineCollector({
     skewMs: 0,
     floodMs: -Infinity,
   }),
-  read: async ({ shell, node, topology, snapshot, cluster, sudo, clock, takeLogs, fileTallies }, state) => {
+  read: async (run, state) => {
+    const { shell, node, topology, snapshot, cluster, sudo, clock, takeLogs, fileTallies } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
     const batches = takeLogs?.() ?? [];
     const feed = cluster?.facts.pushed.get(node.name)?.feeds.journal;
@@ -156,6 +189,7 @@ export const logErrorsCollector = defineCollector({
     const errors = [...state.tallies.values(), ...fileTallies.values()]
       .flatMap((tally) => repeatingErrors(tally, nowMs, withOrdinary).slice(-MAX_ERRORS_PER_UNIT))
       .map((error) => asWatched(snapshot, { ...error, sinceMs: error.sinceMs - state.skewMs }));
-    return { errors };
+    const patterns = currentPatterns(run, state);
+    return { errors, ...(patterns.length > 0 && { patterns }) };
   },
 });

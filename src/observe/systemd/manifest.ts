@@ -62,7 +62,7 @@ const packageOf = (name = '', version = '', files: readonly string[] = []): Pack
     : undefined;
 
 /** Parses /nix/store/HASH-nginx-1.24.0/bin/nginx. If the name has no version, the hash serves as one. */
-const nixPackage = (program: string): Package | undefined => {
+export const nixPackage = (program: string): Package | undefined => {
   const [, hash, full = ''] = /^\/nix\/store\/(\w{8})\w{24}-([^/]+)/u.exec(program) ?? [];
   const at = full.search(/-\d/u);
   return at < 0 ? packageOf(full, hash) : packageOf(full.slice(0, at), full.slice(at + 1));
@@ -122,18 +122,33 @@ const dropInFolder = ({ id }: UnitFiles): string => `/etc/systemd/system/${id}.d
 const pathsWith = (error: string, errors: Lines): readonly string[] =>
   errors.filter((line) => line.endsWith(error)).flatMap((line) => line.split(/[':\s]/u).filter(isPlainPath));
 
-type Stat = { readonly changedMs: number; readonly bytes: number; readonly stamp: string };
+type Stat = {
+  readonly changedMs: number;
+  readonly bytes: number;
+  readonly inode?: string;
+  readonly stamp: string;
+};
 const STAT = ['stat', '-L', '-c', '%Z,%s,%i,%n'];
 const statsIn = (lines: Lines): ReadonlyMap<string, Stat> =>
   new Map(
     lines.map((stamp) => {
-      const [changed, bytes, , ...path] = stamp.split(',');
-      return [path.join(','), { changedMs: Number(changed) * 1000, bytes: Number(bytes), stamp }];
+      const [changed, bytes, inode, ...path] = stamp.split(',');
+      return [path.join(','), { changedMs: Number(changed) * 1000, bytes: Number(bytes), inode, stamp }];
     }),
   );
 
+/** The times and sizes of those paths that exist, after following links. Undefined if the node does not answer. */
+export const statFiles = async (shell: NodeShell, paths: readonly string[]) => {
+  const answer = await ask(shell, { stats: forPaths(paths, STAT) });
+  return answer && !answer.isLate ? statsIn(answer.stats) : undefined;
+};
+
 /** Finds the files of each unit. `inEtc`: the entries of /etc. Undefined if the node does not answer. */
-const findParts = async (shell: NodeShell, described: readonly UnitFiles[], inEtc: readonly string[]) => {
+export const findParts = async (
+  shell: NodeShell,
+  described: readonly UnitFiles[],
+  inEtc: readonly string[],
+) => {
   const programs = unique(described.flatMap(({ program }) => program ?? []));
   const packages = await askPackages(shell, programs, inEtc);
   const withRoots = described.map((files) => {
@@ -183,15 +198,8 @@ const findParts = async (shell: NodeShell, described: readonly UnitFiles[], inEt
 /** Program hashes by their line of `stat`. A program is large, so it is hashed again only after a change. */
 type HashCache = { byStamp: ReadonlyMap<string | undefined, string | undefined> };
 
-/** Reads the manifest of the system units among `watched`. Undefined if there are none, or without an answer. */
-export const readManifest = async (
-  shell: NodeShell,
-  watched: readonly UnitName[],
-  clock: Clock,
-  cache: HashCache = { byStamp: new Map() },
-): Promise<Manifest | undefined> => {
-  const names = watched.filter((unit) => !isUserUnit(unit));
-  if (names.length === 0) return undefined;
+/** Reads what systemd knows about the files of these units. `bootMs` is the time of the boot on the node's wall clock. */
+export const describeUnits = async (shell: NodeShell, names: readonly UnitName[], clock: Clock) => {
   const atMs = clock.now();
   const host = await ask(shell, {
     units: [showCommand(FILE_PROPERTIES, names)],
@@ -208,6 +216,25 @@ export const readManifest = async (
   const inEtc = host.etc.map((name) => `/etc/${name}`).filter(isPlainPath);
   // An alias is answered with the real name, so the order identifies the units. The last ones may be missing.
   const described = parseBlocks(FILE_PROPERTIES, host.units).slice(0, names.length).map(unitFilesOf);
+  return { atMs, kernel: kernel ? sanitiseLine(kernel, 100) : undefined, aheadMs, bootMs, inEtc, described };
+};
+
+/** Nix changes the ctime of equal files, so the time of such a path says nothing about its content. */
+export const isInNixStore = (path: string, inEtc: readonly string[]): boolean =>
+  isWithin(path, '/nix/store') || (inEtc.includes('/etc/NIXOS') && isWithin(path, '/etc/systemd/system'));
+
+/** Reads the manifest of the system units among `watched`. Undefined if there are none, or without an answer. */
+export const readManifest = async (
+  shell: NodeShell,
+  watched: readonly UnitName[],
+  clock: Clock,
+  cache: HashCache = { byStamp: new Map() },
+): Promise<Manifest | undefined> => {
+  const names = watched.filter((unit) => !isUserUnit(unit));
+  if (names.length === 0) return undefined;
+  const host = await describeUnits(shell, names, clock);
+  if (host === undefined) return undefined;
+  const { atMs, kernel, aheadMs, bootMs, inEtc, described } = host;
   const found = described.length > 0 && (await findParts(shell, described, inEtc));
   if (!found) return undefined;
   const { units, programStats } = found;
@@ -229,18 +256,17 @@ export const readManifest = async (
   const hashOf = (path: string): string | undefined => hashes.get(path) ?? cachedHash(path);
   cache.byStamp = new Map([...programStats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
 
-  const inStore = inEtc.includes('/etc/NIXOS') ? ['/nix/store', '/etc/systemd/system'] : ['/nix/store'];
   const stats = new Map([...programStats, ...statsIn(hashed.stats)]);
   const withHashAndTime = ({ path, role }: ManifestPart, startedMs = Infinity): ManifestPart => {
     const writtenMs = stats.get(path)?.changedMs ?? Number.NaN;
-    // Times are compared because only root and the owner may read /proc/PID/exe. Nix changes the ctime of equal files.
-    const isNewer = writtenMs > bootMs + startedMs && !inStore.some((root) => isWithin(path, root));
+    // Times are compared because only root and the owner may read /proc/PID/exe.
+    const isNewer = writtenMs > bootMs + startedMs && !isInNixStore(path, inEtc);
     const changedMs = Number.isFinite(writtenMs) && !LISTED.test(path) ? writtenMs - aheadMs : undefined;
     return { path, role, hash: hashOf(path), changedMs, isNewer: isNewer || undefined };
   };
   return {
     atMs,
-    kernel: kernel ? sanitiseLine(kernel, 100) : undefined,
+    kernel,
     units: units.map(({ owner, ...unit }, index) => ({
       unit: names[index] ?? '',
       invocation: unit.invocation,

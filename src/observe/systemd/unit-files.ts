@@ -31,7 +31,7 @@ const pathsIn = (text = ''): readonly string[] =>
     .filter(isPlainPath)
     .map((path) => (path.endsWith('/') ? path.slice(0, -1) : path));
 
-const INTERPRETER = /^(?:python|perl|ruby|php|node|java|sh|bash|dash|env)[\d.]*$/u;
+export const INTERPRETER = /^(?:python|perl|ruby|php|node|java|sh|bash|dash|env)[\d.]*$/u;
 
 /** `{ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 /opt/app.py ; … }` runs /opt/app.py. */
 const programOf = (command = ''): string | undefined => {

@@ -19,6 +19,7 @@ import { requestFor } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
+import { isUnnamedLevel } from '../tree/rows.ts';
 import { jobRequest } from '../unit-commands.ts';
 import { availability, type Binding, bindingsOf, type Command, liveBindings, titleOf } from './bindings.ts';
 import type { Chord } from './chords.ts';
@@ -146,6 +147,10 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
     ...state.topology.services.map(({ name }) => placeEntry(`service:${name}`, name, 'service')),
     ...places(all.filter(({ kind }) => kind === 'node')),
     ...places(all.filter(({ kind }) => kind !== 'node')),
+    // A level without a name has no row in the tree, so this is the way to its page.
+    ...state.topology.levels
+      .filter((level) => isUnnamedLevel(state.topology, level))
+      .map(({ number }) => placeEntry(`level:${number}`, `level ${number}`, 'level')),
   ];
 };
 

@@ -145,6 +145,14 @@ export const press = (target: Target, chords: readonly Chord[]): void => {
 /** Puts the first line of pasted text into the open input, without control characters, or ignores the paste. */
 export const paste = (target: Target, pasted: string): void => {
   if (!takesText(target.getState())) return;
+  // A command without its tabs or its later lines may do something else.
+  if (target.getState().ui.commandLine !== undefined && /\p{Control}/u.test(pasted.trimEnd())) {
+    target.dispatch({
+      kind: 'refused',
+      reason: 'Nothing was pasted: a command must be one line, without tabs.',
+    });
+    return;
+  }
   const line = pasted.split(/[\r\n]/u)[0] ?? '';
   const text = line.replace(/\p{Control}/gu, '');
   if (text !== '') target.dispatch({ kind: 'text', text });

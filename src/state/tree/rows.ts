@@ -10,7 +10,7 @@ import type {
   StepState,
   Verdict,
 } from '../../model/cluster.ts';
-import { type Finding, hasSubject, stepSubject, subjectName } from '../../model/finding.ts';
+import { type Finding, hasSubject, instanceSubject, stepSubject, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf, unitOn } from '../../model/lookup.ts';
 import {
@@ -20,12 +20,14 @@ import {
   isFolded,
   stepByName,
 } from '../../model/topology/graph.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
+import type { Topology } from '../../model/topology-schema.ts';
 import { isRemoved } from '../../model/unit.ts';
 import { type Filter, filterOf } from './filter.ts';
 
-/** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, or nothing. */
-export type Guide = 'tee' | 'corner' | 'line' | 'blank';
+/** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, nothing, `┬─` or `──`. */
+export type Guide = 'tee' | 'corner' | 'line' | 'blank' | 'first' | 'only';
 
 type RowCommon = {
   /** Does not change with the cluster's state: `level:1`, `service:chainfire`, `instance:chainfire@node01`. */
@@ -55,6 +57,8 @@ export type TreeRow =
       readonly kind: 'instance';
       readonly service: Service;
       readonly instance: InstanceState;
+      /** The row is shown because the instance is broken, although the operator has not unfolded its service. */
+      readonly isAutomatic?: true;
     })
   /** A first-boot step on one node. `state` is absent once it has no problem any more. */
   | (RowCommon & {
@@ -85,7 +89,9 @@ const PLAIN_ROOT = { depth: 0, foldable: false, folded: false, prefix: [] } as c
 /** A row with the rows below it. Depths and guide lines follow from this nesting: see `flatten`. */
 type Branch = { readonly row: TreeRow; readonly children: readonly Branch[] };
 
-const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
+type InstanceRow = Extract<TreeRow, { readonly kind: 'instance' }>;
+
+const instanceRows = ({ service, visibleInstances }: Candidate): InstanceRow[] =>
   visibleInstances.map((instance) => ({
     kind: 'instance',
     id: `instance:${instance.id}`,
@@ -93,6 +99,20 @@ const instanceRows = ({ service, visibleInstances }: Candidate): TreeRow[] =>
     service,
     instance,
   }));
+
+/** The first broken instances of a folded service. The one under the cursor stays when it recovers. */
+const brokenInstanceRows = (candidate: Candidate, { cluster, kept }: Layout): readonly InstanceRow[] => {
+  const isBroken = (instance: InstanceState): boolean =>
+    candidate.instances.length > 1 &&
+    ['down', 'late', 'degraded'].includes(problemVerdict(instance)) &&
+    cluster.nodes.get(instance.node)?.reachable === true &&
+    cluster.causes.some((cause) => hasSubject(cause, instanceSubject(instance)));
+  const broken = candidate.visibleInstances.filter(isBroken).slice(0, NODE_ROWS_MAX);
+  const visibleInstances = candidate.visibleInstances.filter(
+    (one) => broken.includes(one) || `instance:${one.id}` === kept,
+  );
+  return instanceRows({ ...candidate, visibleInstances }).map((row) => ({ ...row, isAutomatic: true }));
+};
 
 /** Returns a row for each step of the service, on each node that has the step's unit. */
 const stepRowsOf = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
@@ -105,12 +125,13 @@ const stepRowsOf = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
       }),
     );
 
-/** Returns the branch of a service, with its failed steps and, when it is unfolded, its instances and other steps. */
+/** Returns the branch of a service, with its broken instances and steps and, when it is unfolded, all others. */
 const serviceBranch = (
   candidate: Candidate,
-  { unfolded, steps, cluster }: Layout,
+  layout: Layout,
   dependency: Pick<ServiceRow, 'edge' | 'also'>,
 ): Branch => {
+  const { unfolded, steps, cluster } = layout;
   const { service, state, instances, visibleInstances, opened } = candidate;
   const id = `service:${service.name}`;
   const foldable = visibleInstances.length > 0 && !opened;
@@ -119,7 +140,7 @@ const serviceBranch = (
   const otherSteps = folded || opened ? [] : stepRowsOf(service, cluster);
   const below = [
     ...failedSteps,
-    ...(folded ? [] : instanceRows(candidate)),
+    ...(folded ? brokenInstanceRows(candidate, layout) : instanceRows(candidate)),
     ...otherSteps.filter((row) => !failedSteps.some((failed) => failed.id === row.id)),
   ];
   return {
@@ -168,6 +189,8 @@ export type TreeInput = {
   readonly kept?: string;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
+  /** Further text by which the filter finds an instance. */
+  readonly remarkOn?: (instance: InstanceState) => string;
 };
 
 const serviceText = (service: Service, state: ServiceState): string =>
@@ -179,6 +202,15 @@ const instanceText = (service: Service, instance: InstanceState): string =>
 /** True if the filter is a prefix of the instance's id. Operators copy ids such as "chainfire@node02". */
 const isNamed = ({ id }: InstanceState, typed: string): boolean =>
   id.toLowerCase().startsWith(typed.trim().toLowerCase());
+
+/** Whether the topology gives the service this port, or its node has reported that the unit listens there. */
+const listensOn = ({ facts }: Cluster, service: Service, { node }: InstanceState, port: number): boolean =>
+  port > 0 &&
+  [
+    ...service.ports,
+    ...service.checks,
+    ...(facts.waits.get(node)?.listeners ?? []).filter(({ unit }) => hasUnit(service, unit)),
+  ].some((one) => one.port === port);
 
 /** With more instances than this, the unhealthy ones are listed first. */
 const IN_ORDER_MAX = 12;
@@ -197,7 +229,11 @@ const candidateOf = (
     ? instances
     : instances.filter(
         (instance) =>
-          matches(instanceText(service, instance), tagsOf.get(instance.node)) ||
+          matches(
+            `${instanceText(service, instance)} ${input.remarkOn?.(instance) ?? ''}`,
+            tagsOf.get(instance.node),
+          ) ||
+          listensOn(input.cluster, service, instance, Number(input.filter.replace(':', ''))) ||
           isNamed(instance, input.filter),
       );
   if (!isHit && hits.length === 0) return undefined;
@@ -289,6 +325,24 @@ const stepRows = ({ cluster, filter, kept: selected, unfolded, mode }: TreeInput
   );
 };
 
+/** Whether a level has no name that a person has given it. Older recordings have generated titles for such levels. */
+export const isUnnamedLevel = (
+  { isFound }: Topology,
+  { number, title }: Pick<LevelState, 'number' | 'title'>,
+): boolean => number !== SYSTEM_LEVEL && (title === '' || isFound === true);
+
+/** Removes the headings of unnamed levels. The guide line of such a level begins at its first service instead. */
+const withoutUnnamedHeadings = (rows: readonly TreeRow[], topology: Topology): readonly TreeRow[] => {
+  const isUnnamed = (row: TreeRow | undefined): boolean =>
+    row?.kind === 'level' && isUnnamedLevel(topology, row.level);
+  return rows.flatMap((row, at): TreeRow | [] => {
+    if (isUnnamed(row)) return [];
+    return isUnnamed(rows[at - 1])
+      ? { ...row, prefix: [row.prefix[0] === 'corner' ? 'only' : 'first'] }
+      : row;
+  });
+};
+
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const candidates = filteredServices(input);
@@ -302,7 +356,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const layout = { ...input, steps };
   const branches =
     input.mode === 'levels' ? levelBranches(layout, candidates) : dependencyBranches(layout, drawn);
-  const nested = flatten(branches, input.mode);
+  const nested = withoutUnnamedHeadings(flatten(branches, input.mode), input.cluster.topology);
   // A step whose service has no row stands at the end.
   return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
 };
@@ -363,7 +417,11 @@ export const nextProblem = (
 ): string | undefined => {
   const causes = cluster === undefined ? [] : namedCauses(cluster);
   return nextPlace(
-    rows.map((row) => ({ id: row.id, verdict: rowVerdict(row), isCause: isCauseRow(row, causes) })),
+    rows.map((row) =>
+      row.kind === 'instance' && row.isAutomatic
+        ? { id: row.id, verdict: undefined }
+        : { id: row.id, verdict: rowVerdict(row), isCause: isCauseRow(row, causes) },
+    ),
     fromId,
   );
 };

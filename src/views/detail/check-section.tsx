@@ -7,7 +7,7 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
-import { type Answer, fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
+import { type Answer, bodySummary, fieldsOf, kindOf, serversOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, CheckState } from '../../model/cluster.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
 import {
@@ -70,7 +70,7 @@ const certificateEnd = (notAfterMs: number, nowMs: number): string => {
 const failureText = (result: ProbeResult, columns: number): string => {
   if (result.ok) return '';
   const { failure, answer } = result;
-  const body = answer !== undefined && 'body' in answer ? answer.body.replace(/\s+/gu, ' ') : '';
+  const body = answer !== undefined && 'body' in answer ? bodySummary(answer.body) : '';
   return clip(`${failure.detail} ${body}`.trim(), 2 * columns - 10);
 };
 
@@ -158,7 +158,11 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
     answer === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, answer)))];
   const detail = last.ok ? '' : last.failure.detail;
   // A preview has no space to show the same values twice.
-  const answerText = !(isPreview && fields.length > 0) && answer && kindOf(spec).answerText(answer);
+  const answerText =
+    !(isPreview && fields.length > 0) &&
+    serversOf(answer).length === 0 &&
+    answer &&
+    kindOf(spec).answerText(answer);
   const timing = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
   return (
     <>

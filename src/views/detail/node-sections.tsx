@@ -2,20 +2,20 @@
 
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { clockHereText, HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
-import { disksOf } from '../../facts/host-samples.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { disksOf, usableKib } from '../../facts/host-samples.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { rightsText } from '../../model/actions/permissions.ts';
+import type { Throughput } from '../../model/activity.ts';
 import type { NodeState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { QueuedJob } from '../../model/observation.ts';
-import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge, formatSize, plural, sentenceList } from '../../model/text/durations.ts';
 import { HOST_FRESH_MS } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
-import { ActivityFields } from './process-section.tsx';
 
 const JOBS_NAMED = 4;
 
@@ -126,7 +126,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
       </Field>
       <ItemsField
         label="disks"
-        items={disks.map(({ mounts, freeKib, sizeKib }) => `${mounts[0]} ${freeText(freeKib, sizeKib)}`)}
+        items={disks.map((disk) => `${disk.mounts[0]} ${freeText(disk.freeKib, usableKib(disk))}`)}
       />
       <Field label="memory">{memoryKib && freeText(memoryKib.available, memoryKib.total)}</Field>
       <Field label="swap">{swapKib && swapKib.total > 0 && freeText(swapKib.free, swapKib.total)}</Field>
@@ -145,5 +145,29 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
         tone="degraded"
       />
     </Section>
+  );
+};
+
+const DEVICES_LISTED = 3;
+
+const throughputText = (devices: readonly Throughput[], [input, output]: readonly string[]): string =>
+  devices
+    .slice(0, DEVICES_LISTED)
+    .map(
+      (one) => `${one.device} ${input} ${formatSize(one.input)}/s and ${output} ${formatSize(one.output)}/s`,
+    )
+    .join('\n');
+
+/** Renders nothing until the node has answered. */
+const ActivityFields = ({ node }: { readonly node: NodeName }) => {
+  const activity = useSelector(({ activities }) => activities?.get(node));
+  if (typeof activity !== 'object') return null;
+  return (
+    <>
+      <Field label="uptime">{activity.uptimeMs !== undefined && formatAge(activity.uptimeMs)}</Field>
+      <Field label="kernel">{activity.kernel}</Field>
+      <Field label="network">{throughputText(activity.network, ['receives', 'sends'])}</Field>
+      <Field label="disk I/O">{throughputText(activity.disks, ['reads', 'writes'])}</Field>
+    </>
   );
 };

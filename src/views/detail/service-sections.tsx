@@ -2,7 +2,6 @@
 
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
-import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -21,10 +20,17 @@ import type { Service } from '../../model/topology.ts';
 import { shownCluster } from '../../state/derived.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
-import { stateText } from '../tree/tree-words.ts';
+import { instanceText, stateText } from '../tree/tree-words.ts';
 import { Dependencies, ItemsField, Note, type VerdictRow, VerdictTable } from './fields.tsx';
 
 type Props = { readonly service: Service };
+
+const DEPENDENCY_KINDS: Readonly<Record<Dependency['by'], string>> = {
+  requires: '(Requires=)',
+  wants: '(Wants=)',
+  needs: '(at run time)',
+  'may need': '(a guess)',
+};
 
 export const DependsSection = ({ service }: Props) => {
   const topology = useSelector((state) => state.topology);
@@ -34,7 +40,7 @@ export const DependsSection = ({ service }: Props) => {
     return {
       verdict,
       name,
-      detail: `(${by})`,
+      detail: DEPENDENCY_KINDS[by],
       reason: verdict === 'ok' ? '' : stateText({ verdict, reason }),
     };
   };
@@ -67,6 +73,13 @@ const faultText = (fault: QuorumFault): string => {
   }
 };
 
+const STANDINGS = {
+  held: 'the quorum holds',
+  lost: 'the quorum is lost',
+  forming: 'the quorum is forming',
+  unknown: 'whether the quorum holds is not known',
+} as const;
+
 /** Votes, leader and faults of a quorum service; nothing for the others. */
 export const QuorumSection = ({ service }: { readonly service: ServiceState }) => {
   if (service.quorum === undefined) return null;
@@ -76,8 +89,8 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
   const isSplit = leaders.length > 0 && standing !== 'lost';
   return (
     <Section title="Quorum">
-      <Field label={isSplit ? 'disputed' : standing} tone={isSplit || standing === 'lost' ? 'down' : 'plain'}>
-        {`${votes} of ${expected} votes, ${isSplit ? 'but not from one cluster' : `${needed} needed`}`}
+      <Field label="votes" tone={isSplit || standing === 'lost' ? 'down' : 'plain'}>
+        {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${STANDINGS[standing]}`}`}
       </Field>
       <Field label="leader">{isSplit ? sentenceList(leaders) : leader}</Field>
       <Field label="no vote">{voteless?.join(', ')}</Field>
@@ -113,19 +126,23 @@ export const AboutSection = ({ service }: Props) => {
           {text}
         </Field>
       ))}
-      <Field label="critical">
-        {critical.value ? ['yes', critical.why].filter(Boolean).join(': ') : 'no'}
-      </Field>
+      <Field label="critical">{critical.value && ['yes', critical.why].filter(Boolean).join(': ')}</Field>
       <Field label="unit">{[...unitNames(service), ...(type ? [`type ${type}`] : [])].join(', ')}</Field>
       <ItemsField
         label="ports"
-        items={ports.map(({ port, protocol, name }) => `${port}/${protocol} ${name}`)}
+        items={ports.map(
+          ({ port, protocol, name }) => `${port}/${protocol}${isFound && name === 'open' ? '' : ` ${name}`}`,
+        )}
       />
       <Field label="quorum">
-        {service.quorum?.documented && `documented as ${service.quorum.documented}`}
+        {service.quorum?.documented &&
+          `the documentation requires ${service.quorum.documented.replace(/^(\d+)\/(\d+)$/u, '$1 of $2 members')}`}
       </Field>
       <Field label="data">{service.dataDir}</Field>
-      <Field label="starts in">{`about ${Math.round(startMs / 1000)} s${startAfter === undefined ? '' : ` after ${startAfter}`}`}</Field>
+      <Field label="start time">
+        {!isFound &&
+          `expected to be about ${Math.round(startMs / 1000)} s${startAfter === undefined ? '' : ` after ${startAfter}`}`}
+      </Field>
       <Field label="stores in">{backend && `${backend.service}: ${backend.stores}`}</Field>
     </Section>
   );
@@ -142,12 +159,13 @@ type InstanceListProps = {
 /** A preview omits latencies, because they change with every poll and a healthy screen should not redraw. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const isPreview = useIsPreview();
+  const state = useAppState();
   const notable =
     instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
   const rows = notable.slice(0, ALL_SHOWN).map((instance): VerdictRow => {
-    const { verdict, latencyMs, raft, reason } = instance;
+    const { verdict, latencyMs } = instance;
     const latency = latencyMs === undefined ? '' : `answers in ${formatLatency(latencyMs)}`;
-    const text = [raft, reasonText(reason)].filter(Boolean).join(', ');
+    const text = instanceText(state, instance);
     return {
       verdict,
       name: instance[namedBy],
@@ -166,22 +184,26 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   );
 };
 
-/** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */
+/** "flaredb, iam and 3 first-boot steps would stop too."; nearest first. */
 const alongText = ({ stops, leftDown }: Cascade): string => {
   const stopped = stops.filter(({ unit }) => leftDown.includes(unit));
   const services = stopped.filter(({ kind }) => kind === 'service').map(({ name }) => name);
   const steps = stopped.length - services.length;
   const names = [...services.toReversed(), ...(steps === 0 ? [] : [plural(steps, 'first-boot step')])];
-  if (names.length === 0) return 'Nothing stops with it.';
-  return `${sentenceList(names)} ${stopped.length === 1 ? 'stops' : 'stop'} with it.`;
+  if (names.length === 0) return 'No other unit would stop.';
+  return `${sentenceList(names)} would stop too.`;
 };
 
 /** Shows what a stop of the instance would do. Renders nothing if its unit does not run. */
-export const StopField = ({ instance: { service, node } }: { readonly instance: InstanceState }) => {
+export const StopSection = ({ instance: { service, node } }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { sentence, cascades } = whatIfOf(state, { kind: 'instance', service, node });
   const [cascade] = cascades;
   const spec = serviceByName(state.topology, service);
   if (spec === undefined || !cascade?.stops.some(({ unit }) => hasUnit(spec, unit))) return null;
-  return <Field label="if it stops">{`${alongText(cascade)} ${sentence}`}</Field>;
+  return (
+    <Section title="If this instance is stopped">
+      <Note>{`${alongText(cascade)} ${sentence}`}</Note>
+    </Section>
+  );
 };

@@ -2,7 +2,6 @@
 
 import type { PropsWithChildren } from 'react';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import type { Size } from '../../hooks/screen/layout.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
@@ -12,13 +11,16 @@ import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { bootOf } from '../../state/boot.ts';
 import { shownCluster } from '../../state/derived.ts';
+import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
 import { type AppState, isOneHost, isThisHost, type ResourceId, shown } from '../../state/state.ts';
-import { CURVE_SPAN, Curves, hostCharts } from '../curves.tsx';
-import { Background, Field, Page, Preview, Section } from '../parts/page.tsx';
-import { Pane } from '../parts/panes.tsx';
+import { isUnnamedLevel } from '../../state/tree/rows.ts';
+import { rebootReasonOf } from '../../state/versions.ts';
+import { Curves, hostCharts } from '../curves.tsx';
+import { Background, Field, Page, Section } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
+import { timeAxisText } from '../sparkline.ts';
 import { levelName } from '../tree/tree-words.ts';
 import { BootOrderSection } from './boot-order-section.tsx';
 import { CheckSection } from './check-section.tsx';
@@ -27,9 +29,15 @@ import { ExcerptSection, Note, Title, VerdictTable } from './fields.tsx';
 import { FlowSection, ImpactSections } from './impact-sections.tsx';
 import { InstanceLogs } from './log-section.tsx';
 import { FeedFields, HostSection } from './node-sections.tsx';
-import { ProcessSection } from './process-section.tsx';
-import { AboutSection, DependsSection, InstanceList, QuorumSection, StopField } from './service-sections.tsx';
+import {
+  AboutSection,
+  DependsSection,
+  InstanceList,
+  QuorumSection,
+  StopSection,
+} from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
+import { TableSections } from './table-sections.tsx';
 import { LinkTrouble, UnitSection } from './unit-section.tsx';
 import { AskedSection, ServiceWhySection, WhySection } from './why-section.tsx';
 
@@ -70,18 +78,18 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
   return (
     <JudgedPage name={`${instance.service} on ${node}`} subject={instance}>
       <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
-      <Field label="raft">{instance.raft}</Field>
+      <Field label="role">{useSelector(({ topology }) => roleText(topology, instance))}</Field>
       <WhySection instance={instance} />
       <CheckSection checks={instance.checks} />
       <UnitSection instance={instance} />
-      {service && <ProcessSection service={service} />}
       <InstanceLogs instance={instance} />
+      <TableSections />
       <AskedSection instance={instance} />
       {service && (
         <>
           <DependsSection service={service} />
           <Background>
-            <StopField instance={instance} />
+            <StopSection instance={instance} />
             <ImpactSections service={service} />
           </Background>
         </>
@@ -99,7 +107,9 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
     <JudgedPage name={spec?.title ?? service.name} subject={service}>
       <Background>
         <Field label="name">{spec?.longName}</Field>
-        <Field label="level">{level && `${level.number || ''} ${level.title}`.trim()}</Field>
+        <Field label="level">
+          {level && `${level.number || ''} ${isUnnamedLevel(topology, level) ? '' : level.title}`.trim()}
+        </Field>
       </Background>
       <ServiceWhySection service={service} />
       <QuorumSection service={service} />
@@ -108,7 +118,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
       </Section>
       {spec && (
         <>
-          <ProcessSection service={spec} />
+          <TableSections />
           <DependsSection service={spec} />
           <Background>
             <EndpointsSection service={spec} />
@@ -143,6 +153,7 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
       <Section title="Services">
         <VerdictTable rows={rows} />
       </Section>
+      <TableSections />
     </Page>
   );
 };
@@ -157,8 +168,12 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
   const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
   const instances = services.flatMap((service) => cluster.instances.get(instanceId(service, name)) ?? []);
   const snapshot = facts.units.get(name);
+  const rebootReason = rebootReasonOf(state, name);
   return (
     <JudgedPage name={`Node ${name}`} subject={node}>
+      <Field label="reboot" tone="degraded">
+        {rebootReason && `needed, because ${rebootReason}`}
+      </Field>
       <Field label="address">{address}</Field>
       <Field label="tags">{tags.join(', ')}</Field>
       <Section title={isThisHost(state) ? 'Access' : 'ssh'}>
@@ -171,9 +186,9 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
         <FeedFields node={node} />
       </Section>
       <HostSection node={name} />
-      <ProcessSection />
+      <TableSections />
       {charts.length > 0 && (
-        <Section title={`Usage, ${CURVE_SPAN}`}>
+        <Section title={`Usage, ${timeAxisText(charts[0]?.values.length ?? 0)}`}>
           <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}
@@ -217,14 +232,5 @@ export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => 
   if (ref?.kind === 'node' && state.fleet) return <UnwatchedPage node={ref.node} />;
   return <Page title={<Label tone="faint">Nothing is selected.</Label>} />;
 };
-
-/** The page of the selected row, beside a list. */
-export const PagePane = ({ id, ...size }: Partial<Size> & { readonly id: ResourceId | undefined }) => (
-  <Pane title="details" {...size}>
-    <Preview>
-      <SubjectPage id={id} />
-    </Preview>
-  </Pane>
-);
 
 export const DetailView = () => <SubjectPage id={useSelector(selectedSubject)} />;

@@ -1,56 +1,38 @@
-/** Computes the texts of the header's first row, and the evidence that stands below a healthy verdict. Pure. */
+/** Computes the texts of the header's first row, and the figures beside a healthy verdict. Pure. */
 
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
-import { instanceTraffic, trafficText } from '../../diagnose/signals/requests.ts';
+import { frontTraffic } from '../../diagnose/signals/requests.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import { formatAge, formatClock, formatDate, formatDateTime, plural } from '../../model/text/durations.ts';
+import {
+  formatAge,
+  formatClock,
+  formatDateTime,
+  formatLatency,
+  formatRate,
+  formatShare,
+  plural,
+} from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
+import { shownCluster } from '../../state/derived.ts';
+import { instanceFiguresOf, together } from '../../state/figures.ts';
 import { type AppState, isOneHost, shown } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
 type TonedText = readonly [text: string, tone: Tone];
 
-const DAY_MS = 86_400_000;
 /** Data older than this many intervals is not called live. */
 const LIVE_INTERVALS = 3;
 /** Blanks between the parts of the first row. */
 export const TITLE_GAP = 2;
 
-/** "Healthy since at least 03:00:00. 27 checks pass." */
-export const proofText = (state: AppState): string => {
-  const { cluster, nowMs, healthySinceMs } = shown(state);
-  const sinceMs = healthySinceMs ?? nowMs;
-  const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
-  const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
-  const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
-  const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
-  return healthySinceMs === undefined ? proof : `Healthy since at least ${since}. ${proof}`;
-};
-
-/** Says what the access logs show, or that they have shown no request. */
-export const requestsProofText = (state: AppState): string => {
-  const { cluster } = shown(state);
-  const isCounted = instanceTraffic(cluster).length > 0;
-  return trafficText(cluster) ?? (isCounted ? '' : 'No real request has been counted in any access log.');
-};
-
-/** Names the certificate that expires first, among those that the health checks have seen; '' if there is none. */
-export const certificateText = (state: AppState): string => {
-  const [first] = [...shown(state).facts.checks.values()]
-    .flatMap(({ target, lastOk }) => (lastOk?.certificate ? { ...target, ...lastOk.certificate } : []))
-    .toSorted((one, other) => one.notAfterMs - other.notAfterMs);
-  if (first === undefined) return '';
-  return `The next certificate expires on ${formatDate(first.notAfterMs)}: ${first.service} on ${first.node}.`;
-};
-
 /** Returns the flags that affect how keys and numbers must be read, such as PAUSED and READ-ONLY. */
-const flagsOf = (state: AppState): readonly TonedText[] => {
+const flagsOf = (state: AppState, showsHostNote: boolean): readonly TonedText[] => {
   const { headline, insecure } = shown(state).cluster;
   const isPast = state.mode.source === 'past';
   const flags: TonedText[] = [];
-  // The flag is only the first clause, such as "Local host is too busy". The summary has the whole text.
-  const hostProblem = headline.here?.split(/[:,]/u)[0];
+  // The flag is only the first clause, such as "Local host is too busy", for a header without room for the whole note.
+  const hostProblem = showsHostNote ? undefined : headline.here?.split(/[:,]/u)[0];
   if (hostProblem !== undefined) flags.push([hostProblem, 'flag']);
   if (state.held !== undefined)
     flags.push(
@@ -58,7 +40,7 @@ const flagsOf = (state: AppState): readonly TonedText[] => {
     );
   if (insecure) flags.push(['INSECURE TLS', 'alarm']);
   if (state.mode.readOnly && !isPast) flags.push(['READ-ONLY', 'flag']);
-  if (state.mode.source === 'demo') flags.push(['DEMO', 'flag']);
+  if (state.mode.source === 'demo' && state.inventory.cluster !== 'demo') flags.push(['DEMO', 'flag']);
   return flags;
 };
 
@@ -93,12 +75,12 @@ const columnsOf = (...texts: readonly string[]): number =>
  * The left side of a first row of `columns` columns: the space for the banner, and the texts after it. Flexbox knows
  * no order of importance, so this decides it: the flags and the time stay, then the banner, the name, and the size.
  */
-export const titleOf = (state: AppState, columns: number) => {
+export const titleOf = (state: AppState, columns: number, showsHostNote: boolean) => {
   const { banner } = state.mode;
   const { cluster: name, nodes } = state.inventory;
   const size =
     (isOneHost(state) && nodes[0]?.name) || plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
-  const flags = flagsOf(state);
+  const flags = flagsOf(state, showsHostNote);
   const bannerColumns = columns - 2 - columnsOf(...[...flags, ...timeOf(state)].map(([text]) => text));
   const free = bannerColumns - (banner === undefined ? 0 : columnsOf(`[${banner}]`)) + TITLE_GAP;
   const isAlone = flags.length === 0 && banner === undefined;
@@ -106,4 +88,20 @@ export const titleOf = (state: AppState, columns: number) => {
   if (isAlone || columnsOf(name) <= free) texts.push([clip(name, free - TITLE_GAP), 'strong']);
   if (size !== name && columnsOf(name, size) <= free) texts.push([size, 'plain']);
   return { bannerColumns, texts: [...texts, ...flags] };
+};
+
+/** The figures of the service that users call, as its row in the tree has them. Empty without an access log. */
+export const trafficFigures = (state: AppState): readonly string[] => {
+  const figures = instanceFiguresOf(state);
+  const front = frontTraffic(shownCluster(state))?.all ?? [];
+  const {
+    requests,
+    errors = 0,
+    p95,
+  } = together(front.flatMap(({ instance }) => figures.get(instance.id) ?? []));
+  if (requests === undefined) return [];
+  const rate = `${formatRate(requests)} req/s`;
+  return requests === 0
+    ? [rate]
+    : [rate, `${formatShare(errors)} errors`, ...(p95 === undefined ? [] : [`p95 ${formatLatency(p95)}`])];
 };

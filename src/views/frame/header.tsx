@@ -5,22 +5,24 @@ import { wholeSentence } from '../../diagnose/summary/headline.ts';
 import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
 import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
+import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { hasOnlyAnomaly } from '../../model/finding.ts';
-import { shownCluster } from '../../state/derived.ts';
-import { type AppState, isOneHost, shown } from '../../state/state.ts';
-import { storyOf, toldState } from '../../state/story.ts';
+import { pick } from '../../model/pick.ts';
+import { plural } from '../../model/text/durations.ts';
+import { blindSpotListOf } from '../../state/derived.ts';
+import { isOneHost, shown } from '../../state/state.ts';
+import { hasQuietHeader, storyOf, toldState } from '../../state/story.ts';
 import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
-import { Banner, Counts, Glyph, Statement } from '../parts/status.tsx';
+import { Banner, Glyph, Statement } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { Quorums } from '../quorums.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
-import { certificateText, proofText, requestsProofText, TITLE_GAP, timeOf, titleOf } from './header-words.ts';
+import { TITLE_GAP, timeOf, titleOf, trafficFigures } from './header-words.ts';
 import { HostFigures } from './host-figures.tsx';
 import { StoryLines } from './story.tsx';
-import { LABEL_COLUMNS, summaryOf } from './summary.ts';
+import { LABEL_COLUMNS, showsHostNote, summaryOf } from './summary.ts';
 
 const Time = () =>
   useDerived(timeOf).map(([text, tone]) => (
@@ -29,10 +31,11 @@ const Time = () =>
     </Cell>
   ));
 
-const Title = () => {
+const Title = ({ rows }: { readonly rows: number }) => {
   const { columns } = useViewport();
-  const { bannerColumns, texts } = useDerived((state) => titleOf(state, columns));
-  const counts = useDerived((state) => shownCluster(state).counts);
+  const { bannerColumns, texts } = useDerived((state) =>
+    titleOf(state, columns, showsHostNote(state, columns, rows - 1)),
+  );
   return (
     <Row paddingX={1} columnGap={TITLE_GAP}>
       {/* Parts that do not fit wrap into a second row, which is hidden. */}
@@ -43,7 +46,7 @@ const Title = () => {
             {text}
           </Cell>
         ))}
-        {useSelector(isOneHost) ? <HostFigures /> : <Counts counts={counts} />}
+        {useSelector(isOneHost) && <HostFigures />}
       </Box>
       <Box flexGrow={1} flexShrink={0} justifyContent="flex-end" columnGap={TITLE_GAP}>
         <Time />
@@ -63,26 +66,30 @@ const BARS: Partial<Record<Verdict, BarTone>> = {
 /** Aligns the texts below the headline with its first letter. */
 const INDENT = 3;
 
-const ProofLine = ({ textOf }: { readonly textOf: (state: AppState) => string }) => {
-  const text = useSelector(textOf);
+/** The verdict and the figures of a healthy cluster. The figures that do not fit wrap into a row that is hidden. */
+const QuietSummary = () => {
+  const { verdict, sentence, users } = useDerived((state) =>
+    pick(shown(toldState(state)).cluster.headline, 'verdict', 'sentence', 'users'),
+  );
+  const figures = useDerived(trafficFigures);
+  const blindSpots = useSelector((state) => blindSpotListOf(state).length);
+  const key = useKeyLabel('blind-spots');
+  const hasKey = useViewport().columns >= 120 && key !== undefined;
   return (
-    text !== '' && (
-      <Row>
-        <Label tone="faint">{text}</Label>
-      </Row>
-    )
+    <Row paddingX={1} columnGap={1}>
+      <Glyph verdict={verdict} />
+      <Box flexGrow={1} flexBasis={0} flexWrap="wrap" columnGap={3} overflow="hidden">
+        <Label>{sentence}</Label>
+        {verdict === 'ok' &&
+          [...figures, ...(users ? [users] : [])].map((text) => (
+            <Cell key={text.replace(/[\d.]/gu, '')}>{text}</Cell>
+          ))}
+      </Box>
+      {blindSpots > 0 && <Cell tone="flag">{plural(blindSpots, 'blind spot')}</Cell>}
+      {blindSpots > 0 && hasKey && <Cell tone="faint">{`(${key})`}</Cell>}
+    </Row>
   );
 };
-
-/** The evidence for a healthy verdict, and its limits. The last rows are left out where space is short. */
-const Proof = () => (
-  <>
-    <ProofLine textOf={proofText} />
-    <Quorums />
-    <ProofLine textOf={requestsProofText} />
-    <ProofLine textOf={certificateText} />
-  </>
-);
 
 const Summary = ({ rows }: { readonly rows: number }) => {
   const { columns } = useViewport();
@@ -109,23 +116,26 @@ const Summary = ({ rows }: { readonly rows: number }) => {
         ))}
         {/* Nobody can take a step in a report. */}
         <Area columns={columns - INDENT} rows={rows === Infinity ? 0 : spareRows}>
-          {verdict === 'ok' ? <Proof /> : <NextSteps />}
+          {verdict !== 'ok' && <NextSteps />}
         </Area>
       </Stack>
     </>
   );
 };
 
-/** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */
-export const Header = ({ rows }: { readonly rows?: number }) => {
+const LiveSummary = ({ rows }: { readonly rows: number }) => {
   const hasStory = useSelector((state) => storyOf(state) !== undefined);
-  return (
-    <Stack height={rows} overflow="hidden">
-      <Title />
-      {hasStory && rows !== undefined ? <StoryLines /> : <Summary rows={(rows ?? Infinity) - 1} />}
-    </Stack>
-  );
+  if (useSelector(hasQuietHeader)) return <QuietSummary />;
+  return hasStory ? <StoryLines /> : <Summary rows={rows} />;
 };
+
+/** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */
+export const Header = ({ rows }: { readonly rows?: number }) => (
+  <Stack height={rows} overflow="hidden">
+    <Title rows={rows ?? Infinity} />
+    {rows === undefined ? <Summary rows={Infinity} /> : <LiveSummary rows={rows - 1} />}
+  </Stack>
+);
 
 /** For a terminal that is too small: the verdict, and a line that says so. */
 export const TinyScreen = () => {

@@ -22,7 +22,7 @@ export const HostFigures = () => {
     ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
       <Row key={name} columnGap={Number(bar > 0 || percent === 100)}>
         <Cell tone="faint">{name}</Cell>
-        <UsageBar percent={percent} bar={bar} width={bar + 5} />
+        <UsageBar percent={percent} bar={bar} width={bar + 5 + Math.min(1, bar)} />
       </Row>
     )),
   ];

@@ -2,11 +2,12 @@
 
 import { Box } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { openRollouts } from '../../state/actions.ts';
 import type { ConfigStatus, Present } from '../../state/state.ts';
+import { hasQuietHeader } from '../../state/story.ts';
 import { hasActionStatus, summarize } from '../actions/action-list.ts';
 import { configStatusText } from '../config-words.ts';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
@@ -15,6 +16,7 @@ import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { interruptedSentence } from './footer-words.ts';
+import { quietNotesOf } from './summary.ts';
 
 /** Columns of the glyph and of the rule's ends. */
 const MARGINS = 7;
@@ -109,13 +111,32 @@ const HintRule = () => {
   return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
 };
 
+/** The header of a healthy cluster has no room for notes, so the first one stands in the rule below the view. */
+const NoteLine = () => {
+  const [note, ...others] = useDerived((state) => (hasQuietHeader(state) ? quietNotesOf(state) : []));
+  const key = useKeyLabel('blind-spots');
+  const { columns } = useViewport();
+  if (note === undefined) return null;
+  const text = `${note.label}: ${note.text}`;
+  const more =
+    others.length > 0 ? `+${others.length} in ${key ?? 'the blind spots'}` : width(text) > columns - 4 && key;
+  const hint = note.end?.trim() || more;
+  return (
+    <Rule right={hint && <Label tone="faint">{hint}</Label>}>
+      <Label tone="flag">{text}</Label>
+    </Rule>
+  );
+};
+
 /** Renders only a rule if there is nothing to report. */
 export const StatusLines = () => {
   const [config, now] = [useSelector((state) => state.config), useSelector((state) => state.now)];
   const hasAction = useSelector(hasActionStatus);
-  if (config === undefined && now === undefined && !hasAction) return <HintRule />;
+  const hasNote = useSelector((state) => hasQuietHeader(state) && quietNotesOf(state).length > 0);
+  if (config === undefined && now === undefined && !hasAction && !hasNote) return <HintRule />;
   return (
     <>
+      <NoteLine />
       {config !== undefined && <ConfigLine status={config} />}
       <ActionStatus />
       {now !== undefined && <PresentLine {...now} />}

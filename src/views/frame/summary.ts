@@ -9,9 +9,12 @@ import { wholeSentence } from '../../diagnose/summary/headline.ts';
 import type { CauseParts, Cluster } from '../../model/cluster.ts';
 import { maintenanceLines } from '../../model/maintenance.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { firstCluesOf, nextStepsOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import { type AppState, shown } from '../../state/state.ts';
+import { hasQuietHeader, storyOf, toldState } from '../../state/story.ts';
+import { rebootReasonOf } from '../../state/versions.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
 
 /** The columns for the glyph before the verdict, and for the blanks around both. */
@@ -101,7 +104,7 @@ const earlierTrouble = (state: AppState): readonly Item[] => {
   const { fromMs, toMs, sentence } = state.earlier;
   const key = keyLabel(state, 'beginning');
   const text = `${formatClock(fromMs, state.timeZone)} for ${formatAge(toMs - fromMs)}: ${sentence}`;
-  return [{ label: 'earlier', text, end: key && ` ${key} shows it.` }];
+  return [{ label: 'earlier', text, end: key && ` Type ${key}` }];
 };
 
 /** The notes of a headline that lists no causes. */
@@ -134,7 +137,7 @@ type Summary = {
   readonly sentence: readonly string[];
   readonly users: readonly string[];
   readonly notes: readonly { readonly label?: string; readonly lines: readonly string[] }[];
-  /** The rows that are left for the next steps, or for the evidence of health. */
+  /** The rows that are left for the next steps. */
   readonly spareRows: number;
 };
 
@@ -205,4 +208,40 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
     ].filter(({ lines }) => lines.length > 0),
     spareRows: free() + rowsOf(step),
   };
+};
+
+/** Whether the note about a problem of this host is on the screen, in a summary of this size or below the view. */
+export const showsHostNote = (state: AppState, columns: number, rows: number): boolean => {
+  const { here } = shown(state).cluster.headline;
+  if (here === undefined || storyOf(state) !== undefined) return false;
+  return (
+    hasQuietHeader(state) ||
+    summaryOf(toldState(state), columns, rows).notes.some(({ lines }) =>
+      lines[0]?.startsWith(here.slice(0, READABLE_COLUMNS)),
+    )
+  );
+};
+
+const rebootNotes = (state: AppState): readonly string[] => {
+  const nodes = state.inventory.nodes.flatMap(({ name }) => (rebootReasonOf(state, name) ? name : []));
+  return nodes.length === 0 ? [] : [`A reboot is needed on ${listNodes(nodes)}.`];
+};
+
+/** The notes that change no verdict, the most important first. What discovery has not found is a blind spot instead. */
+export const quietNotesOf = (state: AppState): readonly Item[] => {
+  const { cluster } = shown(state);
+  const { here, cause, verdict } = cluster.headline;
+  // Before the first verdict, a refused connection may only mean that the node is booting.
+  const isWaiting = verdict === 'unknown' && hasQuietHeader(state);
+  const notices = cluster.findings.flatMap(({ role, kind, summary }) =>
+    role === 'notice' && kind !== 'not-found' && !isWaiting ? summary : [],
+  );
+  // The remark of a headline from Prometheus belongs to no finding.
+  const texts = [here, ...maintenanceLines(cluster, state.timeZone), ...notices, state.fleet && cause];
+  const asNote = (text: string | undefined) => (text === undefined ? [] : { label: 'note', text });
+  return [
+    ...[...new Set(texts)].flatMap(asNote),
+    ...earlierTrouble(state),
+    ...rebootNotes(state).flatMap(asNote),
+  ];
 };

@@ -4,9 +4,11 @@ import type { Theme } from '../../hooks/screen/theme.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { plural } from '../../model/text/durations.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
+import { unreadVersionsText } from '../../state/versions.ts';
 import { Rule } from '../parts/boxes.tsx';
 import { Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
@@ -18,16 +20,21 @@ const NOTE_MIN_COLUMNS = 16;
 type Tab = { readonly label: string; readonly isOpen: boolean };
 
 /** What narrows or explains the current list; empty if nothing does. */
-const listNote = ({ ui }: AppState, { symbols: { branch } }: Theme): string => {
+const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
+  const { ui } = state;
   const { view, column } = topFrame(ui);
   if (view === 'steps') return 'next steps';
   if (view !== 'tree' && view !== 'nodes' && view !== 'events' && view !== 'units') return '';
   return [
     view === 'units' && ui.unitSort !== 'state' && `by ${ui.unitSort}`,
-    view !== 'events' && view !== 'units' && ui.marks.size > 0 && `${ui.marks.size} marked`,
+    view !== 'events' &&
+      view !== 'units' &&
+      ui.marks.size > 0 &&
+      `${plural(ui.marks.size, 'instance')} marked`,
     view === 'tree' && ui.treeMode === 'dependencies' && `${branch.hard} requires  ${branch.soft} wants`,
     view === 'nodes' && column,
     ui.filter.text !== '' && `filter ${ui.filter.text}`,
+    (view === 'tree' || view === 'nodes') && unreadVersionsText(state),
   ]
     .filter(Boolean)
     .join(' · ');

@@ -2,110 +2,117 @@
 
 import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import type { Theme } from '../../hooks/screen/theme.ts';
-import { useDerived } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
-import { causeOf, instancesAmong } from '../../model/lookup.ts';
+import { causeOf, instanceAt } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
+import { freshPoll } from '../../model/unit.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
-import { type AppState, type Figure, isThisHost, shown, topFrame } from '../../state/state.ts';
+import { roleText } from '../../state/roles.ts';
+import { type AppState, isThisHost, shown, topFrame } from '../../state/state.ts';
+import { NEEDS_REBOOT, rebootReasonOf } from '../../state/versions.ts';
 import { FigureTitle } from '../figures.tsx';
 import type { Column, Columns } from '../parts/data-table.tsx';
 import { Cell, Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
+import { UNIT_COLUMNS } from '../tree/columns.ts';
 import { instanceCell, isDead, linkLabel, shownVerdict } from '../verdict-words.ts';
-
-type NodeWidths = {
-  readonly name: number;
-  readonly link: number;
-  /** 0 if the services are left out. */
-  readonly cell: number;
-  /** Each of the host's figures, with its bar; 0 if there is no space for them. */
-  readonly host: number;
-};
+import { createWidthBudget } from '../width-budget.ts';
 
 const NAME_MAX = 18;
 const STATE_COLUMNS = 11;
 const LINK_COLUMNS = 10;
-const CELL_MAX = 12;
-/** A narrower cell would clip service names too much. The services then share one heading, and show only marks. */
-const TITLES_FROM = 9;
-const MARK_COLUMNS = 2;
-/** A figure of the host with a bar of 10, 5 or 3 columns. */
-const HOST_COLUMNS = [17, 12, 10];
-/** Blanks after each figure of the host but the last. */
-const HOST_GAP = 2;
-
-/** Column widths: name, state and link come first, and the services share the rest. */
-const nodeWidths = (state: AppState, columns: number): NodeWidths => {
-  const longest = Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)));
-  const name = Math.min(NAME_MAX, longest);
-  const { facts } = shown(state);
-  const isSorted = topFrame(state.ui).sort !== undefined;
-  const fixed = { name, link: isThisHost(state) ? 0 : LINK_COLUMNS };
-  const left = columns - 2 - name - STATE_COLUMNS - fixed.link;
-  const services = mainServices(state.topology);
-  const count = Math.max(1, services.length);
-  const cellWidthBeside = (host: number): number =>
-    Math.floor((left - Math.max(0, HOST_FIGURES.length * host - HOST_GAP)) / count);
-  const hasTitles = cellWidthBeside(isSorted ? Math.min(...HOST_COLUMNS) : 0) >= TITLES_FROM;
-  const fits = (one: number): boolean => cellWidthBeside(one) >= (hasTitles ? TITLES_FROM : MARK_COLUMNS);
-  const host = facts.hosts.size === 0 ? 0 : (HOST_COLUMNS.find(fits) ?? 0);
-  // The figures that were asked for take the place of the services.
-  if (isSorted && host === 0)
-    return {
-      ...fixed,
-      host: Math.min(12, Math.max(PERCENT_COLUMNS, Math.floor(left / HOST_FIGURES.length))),
-      cell: 0,
-    };
-  const maxCell = Math.max(CELL_MAX, ...services.map(({ title }) => width(title) + 1));
-  return { ...fixed, host, cell: hasTitles ? Math.min(maxCell, cellWidthBeside(host)) : MARK_COLUMNS };
-};
-
-/** Fits "100 %". */
+/** The width of a service with the gap after it: with only its mark, with an abbreviated heading, and with a word. */
+const CELL = { mark: 2, abbreviated: 5, titled: 9, most: 14 };
+/** Fits "100 %", and with a gap also "▾MEMORY". */
 const PERCENT_COLUMNS = 5;
+const FIGURE_COLUMNS = 8;
+const BAR_COLUMNS = 8;
+/** Fits "needs a reboot". */
+const REMARK_COLUMNS = 15;
 const FULL_PERCENT = 90;
 
-export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: number; width?: number }) => {
+/** The widths follow from the terminal and the topology alone. The statements are in the order of importance. */
+const nodeWidths = (state: AppState, columns: number) => {
+  const { take, grow } = createWidthBudget(columns - 2 - STATE_COLUMNS);
+  const count = Math.max(1, mainServices(state.topology).length);
+  const name = grow(
+    0,
+    Math.min(NAME_MAX, Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)))),
+  );
+  const hasFigures = shown(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
+  const hasLink = !isThisHost(state) && take(LINK_COLUMNS);
+  let cell = take(Math.max(CELL.titled, count * CELL.mark)) ? CELL.mark : 0;
+  take(REMARK_COLUMNS);
+  if (take(count * (CELL.abbreviated - CELL.mark))) cell = CELL.abbreviated;
+  const hasUptime = hasFigures && take(FIGURE_COLUMNS);
+  const bar = hasFigures && take(HOST_FIGURES.length * BAR_COLUMNS) ? BAR_COLUMNS : 0;
+  cell = grow(cell, CELL.most, count);
+  return { name, hasFigures, hasLink, hasUptime, bar, cell };
+};
+
+/** A bar of `bar` columns and a percentage, at the right of `width` columns. Blank until the figure is measured. */
+export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: number; width: number }) => {
   const [used = '', free = ''] = useTheme().symbols.meter;
-  const filled = Math.round((Math.min(100, percent ?? 0) / 100) * bar);
+  if (percent === undefined) return <Cell width={width} />;
+  const filled = Math.round((Math.min(100, percent) / 100) * bar);
+  const isFull = percent >= FULL_PERCENT;
   return (
-    <Cell width={width}>
-      <Span tone={(percent ?? 0) < FULL_PERCENT ? 'ok' : 'degraded'} text={used.repeat(filled)} />
-      {percent !== undefined && <Span tone="faint" text={free.repeat(bar - filled)} />}
-      {percent === undefined ? (
-        <Span tone="faint" text="no data" />
-      ) : (
-        `${percent} %`.padStart(PERCENT_COLUMNS)
-      )}
+    <Cell width={width} align="right">
+      <Span tone={isFull ? 'degraded' : 'ok'} text={used.repeat(filled)} />
+      <Span tone="faint" gap={Math.min(1, bar)} text={free.repeat(bar - filled)} />
+      <Span
+        tone={isFull ? 'degraded' : 'plain'}
+        width={PERCENT_COLUMNS}
+        align="right"
+        text={`${percent} %`}
+      />
     </Cell>
   );
 };
 
-type HostProps = { readonly node: NodeState; readonly width: number };
-
-/** Shows the host's first fault, or else its resource usage. */
-const HostUse = ({ node: { name, hostFaults, reachable }, width }: HostProps) => {
-  const figures = useDerived((state) => hostFigures(state, name));
-  const [fault] = hostFaults;
-  if (!reachable) return <Label tone="down">no reply</Label>;
-  if (fault !== undefined) return <Label tone="down">{hostFaultText(fault)}</Label>;
-  const bar = Math.max(0, width - HOST_GAP - PERCENT_COLUMNS);
-  return HOST_FIGURES.map((name) => <UsageBar key={name} percent={figures[name]} bar={bar} width={width} />);
+const figureColumns = (state: AppState, bar: number): Columns<NodeItem> => {
+  const { sort } = topFrame(state.ui);
+  const width = FIGURE_COLUMNS + bar;
+  return HOST_FIGURES.map((name, at) => ({
+    title: (
+      <Cell>
+        <FigureTitle name={name} sort={sort} width={width} align="right" />
+      </Cell>
+    ),
+    width,
+    gap: at === HOST_FIGURES.length - 1 ? 1 : 0,
+    cell: ({ node }) => (
+      <UsageBar
+        percent={node.reachable ? hostFigures(state, node.name)[name] : undefined}
+        bar={bar}
+        width={width}
+      />
+    ),
+  }));
 };
 
-/** Builds the column with the host's figures. `width` is the width of each figure with its bar. */
-export const hostColumn = (width: number, sort?: Figure): Column<Pick<HostProps, 'node'>> => ({
-  title: (
-    <Cell>
-      {HOST_FIGURES.map((name) => (
-        <FigureTitle key={name} name={name} sort={sort} width={width} />
-      ))}
-    </Cell>
-  ),
-  cell: ({ node }) => <HostUse node={node} width={width} />,
-});
+const uptimeText = (state: AppState, { name, reachable }: NodeState): string => {
+  const upMs = freshPoll(shown(state).facts.units.get(name), shown(state).nowMs)?.monotonicMs;
+  return reachable && upMs !== undefined ? UNIT_COLUMNS.uptime.text(upMs) : '';
+};
+
+/** The host's first fault, or the failing services where their marks lack clear headings, or a pending reboot. */
+const remarkOn = (
+  state: AppState,
+  { name: node, reachable, hostFaults: [fault] }: NodeState,
+  hasTitles: boolean,
+): string => {
+  const { cluster } = shown(state);
+  if (!reachable) return '';
+  if (fault !== undefined) return hostFaultText(fault);
+  const failing = mainServices(state.topology).flatMap(({ name: service }) => {
+    const instance = instanceAt(cluster, { service, node });
+    return !hasTitles && instance && causeOf(cluster, instance) ? service : [];
+  });
+  return failing.join(', ') || (rebootReasonOf(state, node) ? NEEDS_REBOOT : '');
+};
 
 const UNREACHABLE_LABELS = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
 
@@ -115,23 +122,9 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
   const { glyph, symbols } = theme;
   const widths = nodeWidths(state, columns);
   const { cluster, facts } = shown(state);
-  const { column: selectedService, sort } = topFrame(state.ui);
+  const { column: selectedService } = topFrame(state.ui);
   const services = widths.cell > 0 ? mainServices(state.topology) : [];
-  const hasTitles = widths.cell > MARK_COLUMNS;
-  /** Names the node's failing services, because marks without headings do not identify them. */
-  const brokenOn = ({ name: node, reachable }: NodeState): string =>
-    services
-      .map(({ name }) => name)
-      .filter(
-        (name) =>
-          reachable &&
-          !hasTitles &&
-          !sort &&
-          instancesAmong(cluster, [{ kind: 'instance', service: name, node }]).some((one) =>
-            causeOf(cluster, one),
-          ),
-      )
-      .join(', ');
+  const hasTitles = widths.cell > CELL.mark;
   const verdictOf = (service: string, { name }: NodeState) => {
     const instance = cluster.instances.get(instanceId(service, name));
     return instance && shownVerdict(instance, cluster);
@@ -140,9 +133,14 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
     const instance = cluster.instances.get(instanceId(service, name));
     if (instance === undefined) return symbols.dot;
     const { mark, word } = instanceCell(instance, cluster, theme, widths.cell - 1);
-    const role = hasTitles && instance.verdict === 'ok' && instance.raft === 'leader' ? 'leader' : '';
+    const role =
+      widths.cell > CELL.titled && instance.verdict === 'ok' && instance.raft === 'leader'
+        ? roleText(state.topology, instance)
+        : '';
     const chosen = state.ui.marks.has(instance.id) ? symbols.mark : '';
-    return `${mark}${chosen} ${isDead(cluster, name) ? '' : word || role}`.trimEnd();
+    const text = `${mark}${chosen} ${isDead(cluster, name) ? '' : word || role}`.trimEnd();
+    // A narrow cell has room for one symbol. The remark still names a marked service that fails.
+    return hasTitles ? clip(text, widths.cell - 1) : chosen || mark;
   };
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
     `${glyph(verdict)} ${reachable ? verdict : UNREACHABLE_LABELS[power ?? 'none']}`;
@@ -151,20 +149,29 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
   return [
     { title: 'NODE', width: widths.name, cell: ({ node }) => node.name },
     { title: 'STATE', width: STATE_COLUMNS, gap: 0, tone: ({ node }) => node.verdict, cell: stateText },
-    widths.link > 0 && {
+    ...(widths.hasFigures ? figureColumns(state, widths.bar) : []),
+    widths.hasUptime && {
+      title: 'UPTIME',
+      width: FIGURE_COLUMNS - 1,
+      align: 'right',
+      cell: ({ node }) => uptimeText(state, node),
+    },
+    widths.hasLink && {
       title: 'SSH',
-      width: widths.link,
+      width: LINK_COLUMNS,
       gap: 0,
       tone: ({ node }) => linkOf(node)[1],
       cell: ({ node }) => linkOf(node)[0],
     },
     ...services.map(
-      ({ name, title }, index): Column<NodeItem> => ({
+      ({ name }, index): Column<NodeItem> => ({
         title: hasTitles ? (
-          <Label tone={name === selectedService ? 'key' : 'column'}>{clip(title, widths.cell - 1)}</Label>
+          <Label tone={name === selectedService ? 'key' : 'column'}>
+            {widths.cell < CELL.titled ? name.slice(0, widths.cell - 1) : clip(name, widths.cell - 1)}
+          </Label>
         ) : (
           index === 0 && (
-            <Cell tone="column" width={services.length * MARK_COLUMNS}>
+            <Cell tone="column" width={Math.max(CELL.titled, services.length * CELL.mark)}>
               SERVICES
             </Cell>
           )
@@ -176,8 +183,9 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
         cell: ({ node }) => serviceText(name, node),
       }),
     ),
-    [...cluster.nodes.values()].some(brokenOn)
-      ? { title: 'IN TROUBLE', cell: ({ node }) => brokenOn(node) }
-      : widths.host > 0 && hostColumn(widths.host, sort),
+    {
+      tone: ({ node }) => (node.hostFaults.length > 0 ? 'down' : 'plain'),
+      cell: ({ node }) => remarkOn(state, node, widths.cell >= CELL.titled),
+    },
   ];
 };

@@ -5,7 +5,6 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { clip } from '../text.ts';
-import { WORST_FIRST } from '../verdict-words.ts';
 import { Cell, Label, Paragraph } from './text.tsx';
 
 type StatusProps = {
@@ -36,17 +35,6 @@ export const Statement = ({ verdict, children }: StatementProps) => (
     <Paragraph tone={verdict === 'ok' ? 'plain' : 'strong'}>{children}</Paragraph>
   </Box>
 );
-
-/** `✖ 2  ● 17`: the number for each verdict that occurs, worst first. */
-export const Counts = ({ counts }: { readonly counts: Readonly<Record<Verdict, number>> }) => {
-  const { glyph } = useTheme();
-  return WORST_FIRST.filter((verdict) => counts[verdict] > 0).map((verdict) => (
-    <Cell
-      key={verdict}
-      tone={verdict === 'ok' ? 'faint' : verdict}
-    >{`${glyph(verdict)} ${counts[verdict]}`}</Cell>
-  ));
-};
 
 const BANNER_MIN_COLUMNS = 6;
 

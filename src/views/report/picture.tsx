@@ -9,8 +9,8 @@ import { Label } from '../parts/text.tsx';
 import { renderLines } from '../render-lines.tsx';
 import { FOREGROUND, type Run } from '../svg.ts';
 import { width } from '../text.ts';
-import { RecentChanges, recentChangesOf } from '../tree/home-lists.tsx';
 import { Tree } from '../tree/tree.tsx';
+import { RecentChanges, recentChangesOf } from './recent-changes.tsx';
 
 /** The colour vision of the readers is unknown, so the palette is the one for colour-blind users. */
 const dark = createTheme({ ascii: false, color: 'truecolor', name: 'colour-blind' });

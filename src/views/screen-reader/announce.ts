@@ -5,7 +5,7 @@ import { rowLine } from '../../logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
-import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
+import { formatDateTime, plural, sentenceList } from '../../model/text/durations.ts';
 import { isNewConfirmation } from '../../state/keys/resolve.ts';
 import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
@@ -155,7 +155,7 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
   if (isRearranged && !filter.editing) return sayView(after);
   const addedRows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
   if (after.ui.unfolded !== was.unfolded || after.ui.bootNode !== was.bootNode)
-    return [`${Math.abs(addedRows)} rows ${addedRows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
+    return [`${plural(Math.abs(addedRows), 'row')} ${addedRows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
   const isMoved =
     selectedRow(after) !== selectedRow(before) ||
     topFrame(after.ui).column !== topFrame(before.ui).column ||

@@ -18,7 +18,7 @@ export const SCREEN_READER: Theme = {
     area: [''],
     meter: ['', ''],
     corners: ['', '', '', ''],
-    branch: { tee: '', end: '', down: '', hard: '', soft: '' },
+    branch: { top: '', tee: '', end: '', down: '', hard: '', soft: '' },
     arrow: 'to',
     because: 'because of',
     into: 'then',

@@ -1,7 +1,10 @@
-/** Computes the tree's columns, and how the nodes of a service fit beside it. Pure arithmetic. */
+/**
+ * Computes the tree's columns from the terminal's width and from what the cluster consists of, and never from its
+ * health. Space is handed out in one fixed order, so a wider terminal shows everything that a narrower one does.
+ */
 
-import type { ClusterNode } from '../../model/inventory.ts';
-import { pick } from '../../model/pick.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ClusterNode } from '../../model/inventory-schema.ts';
 import {
   formatAge,
   formatCpu,
@@ -14,6 +17,7 @@ import type { DependencyNode } from '../../model/topology/graph.ts';
 import { UNIT_FIGURES } from '../../state/figures.ts';
 import type { Figure, Figures } from '../../state/state.ts';
 import { width } from '../text.ts';
+import { createWidthBudget } from '../width-budget.ts';
 
 /** One cell for each node: a mark and a word, or the mark alone if the cell is narrow. */
 export type NodeCells = {
@@ -22,55 +26,65 @@ export type NodeCells = {
   readonly labels: readonly string[];
 };
 
-type UnitFigure = keyof typeof UNIT_COLUMNS;
+/** The figures that have a graph. `latency` is the duration of plasmatop's own check, and has no column. */
+export const CURVED = ['requests', 'errors', 'p95', 'cpu', 'memory', 'latency'] as const;
 
-/** The figures of real requests. They matter most, so they stay in an outage, and keep their curves longest. */
-const TRAFFIC_FIGURES = ['requests', 'errors'] as const;
-export const CURVED = ['requests', 'errors', 'memory', 'cpu', 'latency'] as const;
-
-/** Each width includes the gap before it. */
+/** The columns of figures, from left to right. Each width includes the gap before it. */
 export const UNIT_COLUMNS = {
   requests: { width: 7, text: formatRate },
   errors: { width: 8, text: formatShare },
-  memory: { width: 8, text: formatSize },
+  p95: { width: 8, text: formatLatency },
   cpu: { width: 7, text: formatCpu },
-  latency: { width: 8, text: formatLatency },
+  memory: { width: 9, text: formatSize },
   // Seconds would change with every frame.
   uptime: { width: 8, text: (ms: number) => (ms < 60_000 ? '<1 min' : formatAge(ms)) },
   restarts: { width: 10, text: String },
 } as const;
 
+type UnitFigure = keyof typeof UNIT_COLUMNS;
+const ALL_FIGURES = Object.keys(UNIT_COLUMNS) as readonly UnitFigure[];
+
+/** The widths of the columns, of which 0 means that the column is absent. */
 export type TreeColumns = {
-  readonly figures: readonly UnitFigure[];
-  /** The width of the curve after a figure, with its gap; absent without curves. */
-  readonly curve?: number;
-  readonly curved?: readonly (typeof CURVED)[number][];
-  /** The rows are instances, sorted by this. */
-  readonly sort?: Figure;
+  /** The numbers of unnamed levels, with the gap after them. */
+  readonly level: number;
   readonly name: number;
   readonly state: number;
-  /** Undefined if the nodes are too many: each row then names its exceptions. */
-  readonly cells: NodeCells | undefined;
-  /** False if the nodes have no column: in a sorted tree, and where the state takes the rest of the row. */
-  readonly hasNodes: boolean;
+  /** Undefined if the nodes are too many: each row then names its exceptions, in `exceptions` columns. */
+  readonly cells?: NodeCells;
+  readonly exceptions: number;
+  readonly version: number;
+  readonly figures: readonly UnitFigure[];
+  /** The figures that are followed by a curve of `CURVE_COLUMNS`. */
+  readonly curved: readonly (typeof CURVED)[number][];
+  /** The rows are instances, sorted by this. */
+  readonly sort?: Figure;
+};
+
+/** What the columns depend on, apart from the terminal. */
+export type TreeShape = {
+  readonly nodes: readonly NodeName[];
+  /** The width of the longest name. */
+  readonly nameColumns: number;
+  readonly hasLevelNumbers: boolean;
+  readonly hasVersions: boolean;
+  readonly measured: ReadonlySet<keyof Figures>;
 };
 
 /** Width of "▸ " before a name. A node's name below it is indented by as much again. */
 const MARKER = 2;
 /** Width of "├━", for each level of the tree by dependency. */
 const GUIDE = 2;
-/** From this width on, a cell has a word beside its mark. */
-const STATUS_FROM_COLUMNS = 8;
+/** The cursor, the gap after the name, and the right margin. */
+const MARGINS = 3;
+export const CURVE_COLUMNS = 11;
+const VERSION_COLUMNS = 9;
+const NAME = { least: 12, usual: 20, most: 50 };
+const STATE = { least: 24, usual: 29, wide: 40, most: 60 };
+const EXCEPTIONS = { least: 18, usual: 28, most: 50 };
 const CELL_MAX = 11;
-/** A name of up to this width is never clipped. */
-const NAME_KEPT = 18;
-const STATE_MIN = 24;
-/** Fits "degraded 153 of 200 down". */
-const STATE_OF_MANY = 26;
-const STATE_MAX = 34;
-/** Half of the columns beyond these go to the state, so that its reason is not cut. */
-const COMMON_COLUMNS = 100;
-const MARGIN = 1;
+/** Nodes whose narrowest cells need more than this have no cells. */
+const ALL_CELLS_MAX = 30;
 
 /** The part of each name that differs: "01" of "node01"; the whole name if they have nothing in common. */
 const tails = (names: readonly string[]): readonly string[] => {
@@ -80,124 +94,6 @@ const tails = (names: readonly string[]): readonly string[] => {
   // Numbers stay whole: 01 and 02, not 1 and 2.
   while (common > 0 && /\d/u.test(first[common - 1] ?? '')) common -= 1;
   return names.map((name) => name.slice(common));
-};
-
-/** The maximum combined width at which the headings are the nodes' whole names. */
-const LABELS_MAX = 24;
-
-/** The headings depend on the names alone, so they are the same at every width, and in an outage. */
-const labelsOf = (nodes: readonly ClusterNode[]): readonly string[] => {
-  const names = nodes.map((node) => node.name);
-  return names.length === 1 || width(names.join(' ')) <= LABELS_MAX ? names : tails(names);
-};
-
-const figuresWidth = (figures: readonly UnitFigure[]): number =>
-  figures.reduce((sum, name) => sum + UNIT_COLUMNS[name].width, 0);
-
-/** Column widths of the tree in `columns` columns; `nameColumns` is the width of its longest name. */
-export const treeColumns = (
-  nodes: readonly ClusterNode[],
-  nameColumns: number,
-  columns: number,
-  figures: readonly UnitFigure[] = [],
-): TreeColumns => {
-  const name = Math.min(Math.max(nameColumns, 12), Math.max(NAME_KEPT, Math.floor(columns * 0.35)));
-  const rest = columns - 2 * MARGIN - name - 1 - figuresWidth(figures);
-  const stateMax = STATE_MAX + Math.max(0, Math.floor((columns - COMMON_COLUMNS) / 2));
-  const forCells = rest - STATE_MIN - 1;
-  const cell = Math.min(CELL_MAX, Math.floor((forCells + 1) / Math.max(1, nodes.length)) - 1);
-  const labels = labelsOf(nodes);
-  const wanted = cell >= STATUS_FROM_COLUMNS ? cell : Math.max(2, ...labels.map(width));
-  const cells = wanted <= cell ? { width: wanted, labels } : undefined;
-  const state =
-    cells === undefined
-      ? Math.min(STATE_OF_MANY, rest)
-      : Math.min(stateMax, rest - nodes.length * (cells.width + 1));
-  return { name, state, cells, figures, hasNodes: rest > state + 2 };
-};
-
-/** Returns the figures that have values, as many as fit. The figure that the rows are sorted by is always included. */
-const fitting = (
-  all: readonly Figures[],
-  hasSpace: (figures: readonly UnitFigure[]) => boolean,
-  sort?: Figure,
-): readonly UnitFigure[] => {
-  // A column of zeros is not worth its space.
-  const hasValues = (name: UnitFigure) =>
-    all.some((one) => (name === 'restarts' ? one[name] : one[name] !== undefined));
-  // CPU usage needs two samples. Its column is there from the first one, so that the layout does not shift.
-  const figures = (sort ? UNIT_FIGURES : ([...CURVED, 'uptime', 'restarts'] as const)).filter(
-    (name) => name === sort || hasValues(name) || (name === 'cpu' && hasValues('memory')),
-  );
-  for (const name of figures.toReversed()) {
-    if (name !== sort && !hasSpace(figures)) figures.splice(figures.indexOf(name), 1);
-  }
-  return figures;
-};
-
-/** Fits "● all 200". */
-const ALL_COLUMNS = 10;
-/** The minimum width that curves must leave to the rest of a row. */
-const BESIDE_CURVES = 90;
-/** The possible widths of a curve, in order of preference. */
-const CURVE_COLUMNS = [25, 17, 13, 11, 9, 7];
-
-/**
- * The columns with the figures that fit. While all is well, no cell has a word, and the figures take their space. In an
- * outage the words stay, and only the figures of real requests are shown beside them.
- */
-export const columnsWithFigures = (
-  nodes: readonly ClusterNode[],
-  nameColumns: number,
-  columns: number,
-  all: readonly Figures[],
-  isOutage: boolean,
-): TreeColumns => {
-  const { name, state, cells } = treeColumns(nodes, nameColumns, columns);
-  const leastCell = isOutage ? Math.min(STATUS_FROM_COLUMNS, cells?.width ?? 0) : 1;
-  const hasSpace = (figures: readonly UnitFigure[], space = columns): boolean =>
-    cells === undefined
-      ? 2 * MARGIN + name + state + 2 + (isOutage ? STATE_MAX : ALL_COLUMNS) + figuresWidth(figures) <= space
-      : (treeColumns(nodes, nameColumns, space, figures).cells?.width ?? 0) >= leastCell;
-  const available = fitting(isOutage ? all.map((one) => pick(one, ...TRAFFIC_FIGURES)) : all, hasSpace);
-  const without = (...names: readonly string[]) => available.filter((one) => !names.includes(one));
-  // The layouts in order of preference. A latency is left out unless it has a curve.
-  const choices = [
-    { figures: available, plain: [] },
-    ...(available.includes('requests') ? [{ figures: without('latency', 'uptime'), plain: ['errors'] }] : []),
-    { figures: without('latency'), plain: ['memory', 'cpu'] },
-  ];
-  for (const { figures, plain } of choices) {
-    const curved = CURVED.filter((one) => figures.includes(one) && !plain.some((name) => name === one));
-    const restOf = (curve: number): number => columns - curve * curved.length;
-    const curve = CURVE_COLUMNS.find((one) => restOf(one) >= BESIDE_CURVES && hasSpace(figures, restOf(one)));
-    if (curve !== undefined)
-      return { ...treeColumns(nodes, nameColumns, restOf(curve), figures), curve, curved };
-  }
-  return treeColumns(nodes, nameColumns, columns, without('latency'));
-};
-
-/** Fits a verdict with its mark. */
-export const VERDICT_COLUMNS = 10;
-
-/** A sorted tree has no cells: each row names its service and its node. */
-export const sortedColumns = (
-  nameColumns: number,
-  columns: number,
-  all: readonly Figures[],
-  sort: Figure,
-): TreeColumns => {
-  const name = Math.min(nameColumns, Math.floor(columns * 0.55));
-  const left = columns - 2 * MARGIN - name - 2 - VERDICT_COLUMNS;
-  const figures = fitting(all, (some) => figuresWidth(some) <= left, sort);
-  return {
-    name,
-    state: figuresWidth(figures) <= left ? VERDICT_COLUMNS : 1,
-    cells: undefined,
-    hasNodes: false,
-    figures,
-    sort,
-  };
 };
 
 /** A service that is indented by `depth` guides. */
@@ -217,4 +113,79 @@ export const nameColumnsOf = (services: readonly Placed[], nodes: readonly Clust
     ...services.map((service) => service.depth * GUIDE + MARKER + width(service.name)),
     ...nodes.map((node) => guides + 2 * MARKER + width(node.name)),
   );
+};
+
+const narrowestCell = (nodes: readonly NodeName[]): number => Math.max(2, ...tails(nodes).map(width));
+
+/** A single node needs no column, because the state of a service is that of its only instance. */
+const nodeLayout = (nodes: readonly NodeName[]): 'none' | 'cells' | 'exceptions' => {
+  if (nodes.length <= 1) return 'none';
+  return nodes.length * (narrowestCell(nodes) + 1) <= ALL_CELLS_MAX ? 'cells' : 'exceptions';
+};
+
+const cellsOf = (nodes: readonly NodeName[], cell: number): NodeCells => ({
+  width: cell,
+  labels: nodes.every((node) => width(node) <= cell) ? nodes : tails(nodes),
+});
+
+/** CPU usage needs two samples. Its column is there from the first one, so that the layout does not shift. */
+const isMeasured = (measured: TreeShape['measured'], name: keyof Figures): boolean =>
+  measured.has(name) || (name === 'cpu' && measured.has('memory'));
+
+/** The columns of the tree in a terminal that is `columns` wide. The statements are in the order of importance. */
+export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
+  const { nodes, nameColumns, measured } = shape;
+  const { take, grow } = createWidthBudget(columns - MARGINS);
+  const takeFigures = (...names: readonly UnitFigure[]) =>
+    names.filter((one) => isMeasured(measured, one) && take(UNIT_COLUMNS[one].width));
+  const layout = nodeLayout(nodes);
+  const level = shape.hasLevelNumbers ? grow(0, 2) : 0;
+  let name = grow(0, Math.min(Math.max(nameColumns, NAME.least), NAME.usual));
+  let state = grow(0, STATE.least);
+  const hasCells = layout === 'cells' && take(nodes.length * (narrowestCell(nodes) + 1));
+  let exceptions = layout === 'exceptions' ? grow(0, EXCEPTIONS.least) : 0;
+  const figures = takeFigures('requests', 'errors');
+  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS.usual);
+  figures.push(...takeFigures('memory', 'cpu', 'p95'));
+  state = grow(state, STATE.usual);
+  name = grow(name, Math.min(nameColumns, NAME.most));
+  figures.push(...takeFigures('uptime'));
+  const version = shape.hasVersions && take(VERSION_COLUMNS) ? VERSION_COLUMNS : 0;
+  const cellMax = Math.min(CELL_MAX, Math.floor((2 * ALL_CELLS_MAX) / nodes.length) - 1);
+  const cells = hasCells ? cellsOf(nodes, grow(narrowestCell(nodes), cellMax, nodes.length)) : undefined;
+  state = grow(state, STATE.wide);
+  figures.push(...takeFigures('restarts'));
+  const curved = (['requests', 'cpu', 'memory'] as const).filter(
+    (one) => figures.includes(one) && take(CURVE_COLUMNS),
+  );
+  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS.most);
+  state = grow(state, STATE.most);
+  return {
+    level,
+    name,
+    state,
+    cells,
+    exceptions,
+    version,
+    curved,
+    figures: ALL_FIGURES.filter((one) => figures.includes(one)),
+  };
+};
+
+/** Fits a verdict with its mark. */
+export const VERDICT_COLUMNS = 10;
+
+/** A sorted tree has no cells: each row names its service and its node. The sorted figure always has its column. */
+export const sortedColumns = (
+  { nameColumns, measured }: TreeShape,
+  columns: number,
+  sort: Figure,
+): TreeColumns => {
+  const { take, grow } = createWidthBudget(columns - MARGINS - UNIT_COLUMNS.restarts.width - 2);
+  const name = grow(0, Math.min(nameColumns, NAME.most));
+  const state = take(VERDICT_COLUMNS - 1) ? VERDICT_COLUMNS : 1;
+  const figures = UNIT_FIGURES.filter(
+    (one) => one === sort || (isMeasured(measured, one) && take(UNIT_COLUMNS[one].width)),
+  );
+  return { level: 0, name, state, exceptions: 0, version: 0, figures, curved: [], sort };
 };

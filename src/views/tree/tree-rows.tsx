@@ -14,15 +14,18 @@ import { instanceFiguresOf, together } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
+import { versionText } from '../../state/versions.ts';
 import { FigureCells } from '../figures.tsx';
 import { Span, type SpanProps, Spans } from '../parts/text.tsx';
-import { clipAtClause, width } from '../text.ts';
+import { width } from '../text.ts';
 import { instanceCell, shownVerdict } from '../verdict-words.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
   asideText,
   branchText,
+  instanceText,
   levelName,
+  levelNumberText,
   nodeGroups,
   serviceStateText,
   stepStatus,
@@ -85,27 +88,31 @@ const Exceptions = ({ instances }: InstancesProps) => {
 
 type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
 
-/** Shows a row's figures. A service's latency is its last sample, as the live value changes with every poll. */
+/** Shows a row's figures. An instance that does not run leaves their space to its reason. */
 const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
   const instances = row.kind === 'service' ? row.instances : [row.instance];
   const all = useSelector(instanceFiguresOf);
   const samples = useSelector(drawnSamples);
   const trend = useMemo(() => trendOf(samples, [row.id]), [samples, row.id]);
   const now = together(instances.flatMap(({ id }) => all.get(id) ?? []));
-  const latency = row.kind === 'service' ? trend.at(-1)?.latency : now.latency;
-  return <FigureCells {...columns} trend={trend} now={{ ...now, latency }} />;
+  const version = useSelector((state) => (columns.version > 0 ? versionText(state, instances) : ''));
+  const isStopped = row.kind === 'instance' && row.instance.verdict !== 'ok' && now.uptime === undefined;
+  return (
+    (!isStopped || columns.sort) && <FigureCells {...columns} trend={trend} now={now} versionText={version} />
+  );
 };
 
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
   const { name, state, cells } = columns;
   const { verdict } = row.state;
-  const label = clipAtClause(serviceStateText(row), state - 2);
+  const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
+  const label = useSelector((now) => serviceStateText(now, row, state - 2));
   const marked = Math.min(state, width(label) + 2);
   const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(label) - 4));
   return (
     <>
       <Name
-        branch={branchText(row, false, useTheme())}
+        branch={branchText(row, isMarked, useTheme())}
         name={row.service.name}
         isPlain={verdict === 'ok'}
         width={name}
@@ -113,7 +120,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
       <Mark verdict={verdict} label={label} width={marked} />
       <Span tone="faint" width={state - marked} text={aside && `  ${aside}`} />
       {cells === undefined ? (
-        columns.hasNodes && <Exceptions instances={row.instances} />
+        columns.exceptions > 0 && <Exceptions instances={row.instances} />
       ) : (
         <Cells instances={row.instances} cells={cells} />
       )}
@@ -123,7 +130,6 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
 
 const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
   const { instance } = row;
-  const { raft, reason } = instance;
   const verdict = shownVerdict(instance, useCluster());
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
@@ -142,7 +148,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         width={Math.min(columns.state, VERDICT_COLUMNS)}
         gap={1}
       />
-      <Span text={[raft, reasonText(reason)].filter(Boolean).join(', ')} />
+      <Span text={useSelector((state) => instanceText(state, instance))} />
     </>
   );
 };
@@ -183,6 +189,7 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
 export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => (
   <>
     <Spans>
+      <Span tone="faint" width={row.depth > 0 ? columns.level : 0} text={levelNumberText(row)} />
       <Content row={row} columns={columns} />
     </Spans>
     {columns.figures.length > 0 && (row.kind === 'service' || row.kind === 'instance') && (

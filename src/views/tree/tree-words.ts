@@ -15,11 +15,14 @@ import type {
 import { hasSubject, stepSubject } from '../../model/finding.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
-import { isHard, isPortOnly } from '../../model/topology/graph.ts';
+import { isHard, isPortOnly, isSystemOrJob } from '../../model/topology/graph.ts';
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
 import { isStartDone, isUp, phaseOf } from '../../model/unit.ts';
+import { roleText } from '../../state/roles.ts';
+import type { AppState } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
-import { width } from '../text.ts';
+import { NEEDS_RESTART, needsRestart } from '../../state/versions.ts';
+import { clipAtClause, width } from '../text.ts';
 import { shownVerdict, WORST_FIRST } from '../verdict-words.ts';
 
 /** Returns the tone of a verdict in the tree. Blocked and unknown are plain here, because no problem may be faint. */
@@ -40,16 +43,54 @@ export const stateText = ({
   quorum,
 }: Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>): string => {
   if (reason === undefined) return verdict;
-  // The header counts the votes of a healthy group.
   if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
   if (reason.kind === 'lost-with') return shortText(reason);
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
   return `${verdict.padEnd(WORD_COLUMNS)} ${reasonText(reason)}`;
 };
 
-/** The STATE column of a service. An open port is weak evidence of health, so the row says if there is no other. */
-export const serviceStateText = ({ service, state }: ServiceRow): string =>
-  state.verdict === 'ok' && isPortOnly(service) ? `${stateText(state)}, port only` : stateText(state);
+/** "primary on node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
+const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): string | undefined => {
+  const [primary, second] = instances.filter((instance) => roleText(topology, instance) === 'primary');
+  const hasOtherRemark = state.reason !== undefined && state.quorum === undefined;
+  return primary && !second && instances.length > 1 && !hasOtherRemark
+    ? `primary on ${primary.node}`
+    : undefined;
+};
+
+/** The state of a healthy service. An open port is weak evidence of health, so the row says if there is no other. */
+const healthyText = (app: AppState, row: ServiceRow): string => {
+  const primary = primaryText(app, row);
+  if (row.instances.some((instance) => needsRestart(app, instance)))
+    return primary ? `${NEEDS_RESTART}, ${primary}` : NEEDS_RESTART;
+  return `${primary ?? stateText(row.state)}${isPortOnly(row.service) ? ', port only' : ''}`;
+};
+
+/** The STATE column of a service. A reason that does not fit is replaced by its short form before it is clipped. */
+export const serviceStateText = (app: AppState, row: ServiceRow, columns: number): string => {
+  const { verdict, reason } = row.state;
+  if (verdict === 'ok') return clipAtClause(healthyText(app, row), columns);
+  const full = stateText(row.state);
+  const short = `${verdict}: ${shortText(reason)}`;
+  const firstClause = short.replace(/, .*/u, '');
+  return [full, short, firstClause].find((text) => width(text) <= columns) ?? clipAtClause(full, columns);
+};
+
+/** The number of an unnamed level, which stands before its first service. */
+export const levelNumberText = (row: TreeRow): string =>
+  row.kind === 'service' && (row.prefix[0] === 'first' || row.prefix[0] === 'only')
+    ? `${row.service.level}`
+    : '';
+
+/** The text after the verdict of an instance: its role, its reason, and a pending restart. */
+export const instanceText = (state: AppState, instance: InstanceState): string =>
+  [
+    roleText(state.topology, instance),
+    reasonText(instance.reason),
+    needsRestart(state, instance) && NEEDS_RESTART,
+  ]
+    .filter(Boolean)
+    .join(', ');
 
 /**
  * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says whether
@@ -76,7 +117,9 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
   const names = row.also.map((one) => `${isHard(one) ? 'needs' : 'wants'} ${one.service}`).join(', ');
   // Less space than this would show little more than the ellipsis.
   if (names !== '') return columns < width('wants …') ? '' : names;
-  const reported = row.state.verdict === 'ok' ? reportedText(row, facts) : '';
+  const hasNoCheck = row.service.checks.length === 0 && !isSystemOrJob(row.service);
+  const remark = hasNoCheck ? 'systemd only' : reportedText(row, facts);
+  const reported = row.state.verdict === 'ok' ? remark : '';
   return width(reported) <= columns ? reported : '';
 };
 
@@ -96,11 +139,18 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
 
 /** Returns a row's guide lines and fold mark. In the dependency tree, the line shows a hard or soft dependency. */
 export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
-  const { tee, end, down, hard, soft } = symbols.branch;
+  const { top, tee, end, down, hard, soft } = symbols.branch;
   const edge = row.kind === 'service' ? row.edge : undefined;
   const tie = edge === undefined ? symbols.rule : isHard({ by: edge }) ? hard : soft;
-  const guides = { tee: `${tee}${tie}`, corner: `${end}${tie}`, line: `${down} `, blank: '  ' };
-  const isOnBranch = row.prefix.at(-1) === 'tee' || row.prefix.at(-1) === 'corner';
+  const guides = {
+    first: `${top}${tie}`,
+    only: `${tie}${tie}`,
+    tee: `${tee}${tie}`,
+    corner: `${end}${tie}`,
+    line: `${down} `,
+    blank: '  ',
+  };
+  const isOnBranch = !['line', 'blank'].includes(row.prefix.at(-1) ?? 'blank');
   const fold = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : isOnBranch ? tie : ' ';
   return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : fold}`;
 };

@@ -4,35 +4,42 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { dependencyForest } from '../../model/topology/graph.ts';
-import { instanceFiguresOf } from '../../state/figures.ts';
+import { measuredFigures } from '../../state/figures.ts';
 import { treeRowsOf } from '../../state/rows.ts';
 import { type AppState, shown, treeFrame } from '../../state/state.ts';
+import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Paragraph, Span, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { isDead } from '../verdict-words.ts';
+import type { TreeShape } from './columns.ts';
 import {
-  columnsWithFigures,
   nameColumnsOf,
   placedByDependency,
   sortedColumns,
   type TreeColumns,
+  treeColumns,
 } from './columns.ts';
 import { TreeCells } from './tree-rows.tsx';
 
 const Heading = (columns: TreeColumns) => {
-  const { name, state, cells, hasNodes } = columns;
+  const { level, name, state, cells, exceptions } = columns;
   const cluster = useCluster();
   const areDead = [...cluster.nodes.keys()].map((node) => isDead(cluster, node));
   return (
     <Row paddingLeft={1}>
       <Spans>
-        <Span width={name} gap={1} tone="column" text="SERVICE" />
-        <Span width={state} gap={1} tone="column" text={state > 1 ? 'STATE' : ''} />
+        <Span width={level + name} gap={1} tone="column" text={level > 0 ? 'LEVEL SERVICE' : 'SERVICE'} />
+        <Span
+          width={state}
+          gap={cells || exceptions > 0 ? 1 : 0}
+          tone="column"
+          text={state > 1 ? 'STATE' : ''}
+        />
         {cells === undefined
-          ? hasNodes && <Span tone="column" text="NODES" />
+          ? exceptions > 0 && <Span tone="column" text="NODES" />
           : cells.labels.map((label, index) => (
               <Span
                 key={label}
@@ -62,20 +69,25 @@ const Remedy = ({ children }: { readonly children: string }) => {
 };
 
 const columnsOf = (state: AppState, columns: number): TreeColumns => {
-  const { topology, inventory, ui } = state;
+  const { topology, inventory, ui, versions = [] } = state;
   const { sort } = treeFrame(ui);
-  if (sort !== undefined) {
-    const figures = instanceFiguresOf(state);
-    const longest = [...figures.keys()].reduce((most, id) => Math.max(most, width(id)), 0);
-    return sortedColumns(longest + 2, columns, [...figures.values()], sort);
-  }
-  const placed =
-    ui.treeMode === 'dependencies'
-      ? placedByDependency(dependencyForest(topology))
-      : topology.services.map(({ name }) => ({ name, depth: 1 }));
-  const name = nameColumnsOf(placed, inventory.nodes);
-  const isOutage = shown(state).cluster.headline.verdict !== 'ok';
-  return columnsWithFigures(inventory.nodes, name, columns, [...instanceFiguresOf(state).values()], isOutage);
+  const isByLevel = ui.treeMode === 'levels';
+  const placed = isByLevel
+    ? topology.services.map(({ name }) => ({ name, depth: 1 }))
+    : placedByDependency(dependencyForest(topology));
+  const shape: TreeShape = {
+    nodes: inventory.nodes.map(({ name }) => name),
+    nameColumns: nameColumnsOf(placed, inventory.nodes),
+    hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
+    hasVersions: [...versions].some(([, read]) => read.units.some((unit) => unit.package)),
+    measured: measuredFigures(state),
+  };
+  if (sort === undefined) return treeColumns(shape, columns);
+  const longest = [...shown(state).cluster.instances.keys()].reduce(
+    (most, id) => Math.max(most, width(id)),
+    0,
+  );
+  return sortedColumns({ ...shape, nameColumns: longest + 2 }, columns, sort);
 };
 
 /** Takes no more rows than it needs. */

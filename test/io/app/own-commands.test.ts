@@ -57,7 +57,7 @@ it('are planned like a restart, on the leader if they are for one node, and not 
   const text = EXAMPLE.replace('[patroni]', '[chainfire]');
   const { store, screen } = consoleWith(text);
   expect(screen.text()).toContain('W switchover  B reboot');
-  expect(screen.press('W')).toContain('3 votes now, 2 during the action');
+  expect(screen.press('W')).toMatch(/3 votes now, 2 during the[\s│]+action/u);
   expect(askedPlan(store).target.node).toBe(
     store.getState().cluster.services.get('chainfire')?.quorum?.leader,
   );

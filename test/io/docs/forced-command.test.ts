@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
+import type { NodeUnits } from '../../../src/model/observation.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import { hintCommands } from '../../../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand } from '../../../src/observe/files/listing.ts';
@@ -50,6 +51,7 @@ import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ABANDONED_COMMAND } from '../../../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
+import { readVersions } from '../../../src/observe/systemd/versions.ts';
 import { WAIT_PARTS } from '../../../src/observe/systemd/waits.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
@@ -272,6 +274,26 @@ describe('the forced command', () => {
       parts: [{ path: at('gone'), role: 'program' }],
       isProgramMissing: true,
     });
+  });
+
+  it('allows reading the versions of services, and what has changed since their start', async () => {
+    const shown = 'Id=a.service\nMainPID=1\nExecStart={ path=/usr/bin/find ; argv[]=/usr/bin/find ; }\n\n';
+    const refused: string[] = [];
+    const runLine = async (line: string) => {
+      const { code, said, errors = '' } = await sent(line);
+      if (code === 126) refused.push(line);
+      return {
+        ok: true,
+        exitCode: code,
+        stdout: said.replace(/^ran systemctl.*\n/mu, shown),
+        stderr: errors,
+      };
+    };
+    const link = { runLine, run: (words: string[]) => runLine(remoteCommand(words)) } as unknown as Link;
+    const snapshot = { bootId: 'b1', units: [{ unit: 'a.service' }] } as unknown as NodeUnits;
+    const versions = await readVersions(shellOn(link), snapshot, systemClock);
+    expect(refused).toEqual([]);
+    expect(versions).toMatchObject({ kernel: release(), units: [{ unit: 'a.service' }] });
   });
 
   it('lists files only below /var/log, and only with the known options', async () => {

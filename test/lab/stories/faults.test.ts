@@ -47,7 +47,7 @@ describe('a service', () => {
     const seen: string[] = [];
     await session.until((text) => {
       seen.push(text);
-      return /The link to node03 is slow[\s\S]*chainfire +◐ degraded slow/.test(text);
+      return /The link to node03 is slow[\s\S]*chainfire +◐ degraded:? slow/.test(text);
     });
     expect(seen.filter((text) => pattern`${LOST_QUORUM}|✖`.test(text))).toEqual([]);
     await lab('heal', 'node03');

@@ -10,7 +10,7 @@ const SMALL = { columns: 80, rows: 24 };
 const run = async (screen: Screen, line: string): Promise<string> => {
   await screen.press('!', line);
   const text = await screen.press('enter');
-  await screen.press(/Type (\S+) to continue/u.exec(text)?.[1] ?? '');
+  await screen.press(/Type (.+?) to continue/u.exec(text)?.[1] ?? '');
   await sayYes(screen);
   return plain(text.slice(text.indexOf('Run `')));
 };
@@ -62,6 +62,14 @@ it('runs nothing without a command, with a line that is too long, or without the
   expect(await screen.press('x'.repeat(1001), 'enter')).toContain('at most 1000 characters');
   await screen.press('esc', '!', 'uname', 'enter');
   await clock.advance(2000);
-  expect(await screen.press('ctrl-y')).toMatch(/type node0\d/iu);
+  expect(await screen.press('ctrl-y')).toMatch(/type 3 nodes/iu);
   expectUntouched(simulation);
+});
+
+it('leaves out the nodes that the filter hides, and refuses to paste a part of a command', async () => {
+  const { screen } = await openSimulated(SMALL);
+  expect(await screen.press('/', 'node02', 'enter', '!')).toContain('Run a command on node02');
+  const text = await screen.press('\u001b[200~ls /srv\t/tmp\u001b[201~');
+  expect(text).toContain('Nothing was pasted');
+  expect(text).not.toContain('ls /srv');
 });

@@ -19,9 +19,7 @@ it('leads from the outage to the report', async () => {
   const press = walk('docs/incident.md', screen);
 
   await screen.until(pattern`${LOST_QUORUM}[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked`);
-  await screen.until(
-    pattern`${FIRST_STEP}[\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*log of chainfire`,
-  );
+  await screen.until(pattern`${FIRST_STEP}[\s\S]*❯├─▸ chainfire +✖[\s\S]*─ chainfire: \[log\]`);
 
   await press('l', /▾ chainfire/u);
   await press('n', /❯\W+node02/u);

@@ -77,7 +77,7 @@ it('stops and starts a whole node, each with one command that names all its serv
 it('clears a failed state, and starts nothing', async () => {
   const cluster = await openSimulated({ ...QUICK, scenario: 'quorum-loss' });
   const { screen } = cluster;
-  await screen.until(/✖ failed/u);
+  await screen.until(/✖ down +failed/u);
   await untilUnit(cluster, 'node02', 'chainfire', 'failed');
   await cluster.clock.advance(2000);
   expect(await screen.press('2', 'j', 'l', ...palette('reset failed'))).toContain(

@@ -58,6 +58,7 @@ const WAY: Readonly<Record<Exclude<Scope, `confirm${string}`>, readonly Command[
   events: ['view-events'],
   action: ['view-events', 'open'],
   'first-boot': ['view-first-boot'],
+  'blind-spots': ['blind-spots'],
   impact: ['impact'],
   units: ['view-units'],
   detail: ['open'],

@@ -590,6 +590,7 @@ describe('tree rows', () => {
         const orders = worlds.map((world) =>
           rowsOf(world, { mode, filter: '', unfolded: opened(world, open) })
             .filter((row) => row.kind !== 'node' && row.kind !== 'step')
+            .filter((row) => !(row.kind === 'instance' && row.isAutomatic))
             .map((row) => row.id),
         );
         for (const order of orders) expect(order).toEqual(orders[0]);

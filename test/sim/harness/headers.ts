@@ -35,7 +35,8 @@ export const watchHeader = async (
     await clock.advance(250);
   }
   return {
-    heights: [...new Set(headers.map(({ length }) => length))],
+    /** Each as often as it has appeared. */
+    heights: changesOf(headers.map(({ length }) => `${length}`)).map(Number),
     /** Without glyph, bar and numbers; each as often as it has appeared. */
     sentences: changesOf(headers.map(([, sentence = '']) => withoutNumbers(sentence.slice(3)))),
     firstSteps: changesOf(

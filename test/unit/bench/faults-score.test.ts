@@ -4,6 +4,7 @@ import {
   type Condition,
   type Fault,
   failsTrial,
+  headerLines,
   isRightAbout,
   scoreTrial,
   type Trial,
@@ -151,4 +152,15 @@ test('a header that still waits for a node does not count as naming its fault', 
     isRightAbout([{ kind: 'apart', nodes: ['node02'] }], { atMs: 0, lines: [line] });
   expect(isRight('? It is not known yet what runs on node02.')).toBe(false);
   expect(isRight('◐ node02 is cut off from node01.')).toBe(true);
+});
+
+test('reads the note of a healthy cluster from the rule below the view', () => {
+  const screen = [
+    ' shop',
+    ' ● All is well.',
+    '─ 1 tree ──',
+    '─ nginx: [log] ──',
+    '─ note: A reboot is needed. ──',
+  ];
+  expect(headerLines(screen)).toEqual(['● All is well.', 'note A reboot is needed.']);
 });

@@ -241,7 +241,7 @@ it('lists the steps below their unfolded service, on the nodes that run them', (
   const cluster = judged(looked(worldOf(2, undefined, topology), 'node01', [unit('migrate', DONE)]));
   const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(['service:api']), filter: '' });
   expect(rows.map(({ id }) => id)).toEqual([
-    ...['level:1', 'service:api', 'instance:api@node01', 'instance:api@node02', 'step:migrate@node01'],
+    ...['service:api', 'instance:api@node01', 'instance:api@node02', 'step:migrate@node01'],
     ...['service:balancer', 'service:db'],
   ]);
 });

@@ -33,3 +33,8 @@ describe('what a host uses', () => {
     expect([used(1), used(0)]).toEqual([99, 100]);
   });
 });
+
+it('gives a disk with reserved space the percentage that df prints', () => {
+  const reserved = { mounts: ['/'], sizeKib: 252e6, usedKib: 30e6, freeKib: 70e6 };
+  expect(sampleOf(host(1, { fileSystems: [reserved] })).disk).toBe(30);
+});

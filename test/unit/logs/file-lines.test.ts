@@ -44,13 +44,13 @@ test('drops binary junk, and cleans escape sequences and credentials', () => {
 test.each([
   [
     'failed, client: 10.77.0.11, request: "GET /pay?card=42 HTTP/1.1", upstream: "http://192.0.2.7:80/pay?card=42"',
-    'failed, client: ***, request: "GET /pay?*** HTTP/1.1", upstream: "http://192.0.2.7:80/pay?***"',
+    'failed, client: <address>, request: "GET /pay?*** HTTP/1.1", upstream: "http://192.0.2.7:80/pay?***"',
   ],
-  ['[client 2001:db8::7:4711] denied', '[client ***] denied'],
-  ['Ban 198.51.100.7', 'Ban ***'],
-  ['10.0.0.9 - - [29/Dec/2026:18:01:02 +0000] "GET /"', '*** - - [29/Dec/2026:18:01:02 +0000] "GET /"'],
+  ['[client 2001:db8::7:4711] denied', '[client <address>] denied'],
+  ['Ban 198.51.100.7', 'Ban <address>'],
+  ['10.0.0.9 - - [29/Dec/2026:18:01:02 +0000] "GET /"', '<address> - - [29/Dec/2026:18:01:02 +0000] "GET /"'],
   ["STATEMENT:  insert into users values ('ada')", 'STATEMENT:  insert into users values (***)'],
-  ['{"query":"name=ada","ip":"10.2.3.4"}', '{"query":"***","ip":"***"}'],
+  ['{"query":"name=ada","ip":"10.2.3.4"}', '{"query":"***","ip":"<address>"}'],
   ['no entry for host "10.77.0.11"', 'no entry for host "10.77.0.11"'],
   ['cannot connect to 203.0.113.10:443. Is it up?', 'cannot connect to 203.0.113.10:443. Is it up?'],
 ])('records %s without its client', (text, expected) => {

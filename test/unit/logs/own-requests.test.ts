@@ -78,3 +78,7 @@ it.each([
   expect(filter(linesOf([text], 60_000))).toHaveLength(1);
   expect(filter(linesOf([text, text], 3_600_000))).toEqual([]);
 });
+
+it('does not take the start of a standby for an error', () => {
+  expect(errorsIn(linesOf(['LOG:  database system is ready to accept read-only connections']))).toEqual([]);
+});

@@ -36,6 +36,12 @@ const isNewAfter = (...phases: readonly Phase[]): boolean =>
   trafficAfter(...phases).failures.some(({ standing }) => standing === 'new');
 
 describe('server errors', () => {
+  it('count in the share of errors, which slow requests do not', () => {
+    const traffic = trafficAfter(HEALTHY, [12, { '/ ok': 10, '/checkout slow': 8, '/checkout 502': 2 }]);
+    expect(traffic).toMatchObject({ failedShare: 0.5, errorShare: 0.1 });
+    expect(traffic.paths?.find(({ path }) => path === '/checkout')?.errorShare).toBe(0.2);
+  });
+
   it('are new if the path has worked, with their share and their beginning', () => {
     const traffic = trafficAfter(HEALTHY, [3, BROKEN]);
     expect(traffic).toMatchObject({ perSecond: 3.2, failedShare: 0.25, workingPaths: ['/'] });

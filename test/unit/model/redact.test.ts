@@ -220,7 +220,9 @@ describe('a secret from a node', () => {
 
   it('does not enter with the process list', async () => {
     const run = async () => ({ ok: true, stdout: `7 S 100 a.service - ${command}\n`, stderr: '' });
-    expect(JSON.stringify(await readActivity({ run } as unknown as NodeShell, undefined))).toContain(clean);
+    expect(
+      JSON.stringify(await readActivity({ run, lines: async () => [] } as unknown as NodeShell, undefined)),
+    ).toContain(clean);
   });
 
   it('does not enter with the description of a transient unit', async () => {

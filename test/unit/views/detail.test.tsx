@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { InstanceId } from '../../../src/model/inventory.ts';
 import type { ProbeResult, UnitFacts } from '../../../src/model/observation.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
-import type { Topology } from '../../../src/model/topology.ts';
+import type { Service, Topology } from '../../../src/model/topology.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { QuorumSection } from '../../../src/views/detail/service-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
@@ -17,7 +17,8 @@ const page = (store: AppStore, id: InstanceId): string =>
   textOf(<SubjectPage id={`instance:${id}`} />, store.getState(), { columns: 100 });
 
 const stops = (situation: Situation, id: InstanceId): string =>
-  /if it stops.*/u.exec(page(sampleStore(situation), id))?.[0].replace(/\s+/gu, ' ') ?? '';
+  /If this instance is stopped\n +(.*)/u.exec(page(sampleStore(situation), id))?.[1]?.replace(/\s+/gu, ' ') ??
+  '';
 
 describe('the page of an instance', () => {
   it('keeps the first and the last failing answer after recovery', () => {
@@ -138,20 +139,44 @@ describe('the page of an instance', () => {
 
   it('shows what stops with the unit, and the remaining votes', () => {
     expect(stops('healthy', 'fiberlb@node02')).toBe(
-      'if it stops Nothing stops with it. Safe: 2 of 3 FiberLB instances remain, no user impact.',
+      'No other unit would stop. Safe: 2 of 3 FiberLB instances remain, no user impact.',
     );
-    expect(stops('healthy', 'flaredb@node02')).toContain(
-      'if it stops iam and 2 first-boot steps stop with it. Safe',
-    );
+    expect(stops('healthy', 'flaredb@node02')).toContain('iam and 2 first-boot steps would stop too. Safe');
     expect(stops('node-lost', 'flaredb@node01')).toContain("Breaks FlareDB's quorum: 1 of 3.");
     expect(stops('quorum-lost', 'chainfire@node02')).toBe('');
+  });
+});
+
+describe('the page of a service', () => {
+  const state = sampleStore('healthy').getState();
+  const pageWith = (change: Partial<Service>, id = 'service:flaredb'): string => {
+    const services = state.topology.services.map((one) => ({ ...one, ...change }));
+    const topology = { ...state.topology, services };
+    return textOf(<SubjectPage id={id} />, { ...state, topology, cluster: { ...state.cluster, topology } });
+  };
+
+  it('says that a service is critical, but does not print the default', () => {
+    expect(pageWith({})).toMatch(/critical +yes/u);
+    expect(pageWith({ critical: { value: false } })).not.toMatch(/^ +critical /mu);
+  });
+
+  it('says primary and standby for a replicated database, and leader and follower for a Raft group', () => {
+    const database = { replication: 'async' } as const;
+    expect(pageWith({})).toMatch(/node01 .* leader\n.*node02 .* follower/u);
+    expect(pageWith(database)).toMatch(/node01 .* primary\n.*node02 .* standby/u);
+    expect(pageWith(database, 'instance:flaredb@node01')).toMatch(/role +primary/u);
+    expect(pageWith(database, 'instance:flaredb@node02')).toMatch(/role +standby/u);
+  });
+
+  it('says that the quorum holds', () => {
+    expect(pageWith({})).toMatch(/votes +3 of 3, 2 needed: the quorum holds/u);
   });
 });
 
 describe('a preview', () => {
   it.each([
     ['service:chainfire', /When Chainfire fails[\s\S]*About Chainfire/u],
-    ['instance:chainfire@node02', /if it stops[\s\S]*When Chainfire fails/u],
+    ['instance:chainfire@node02', /If this instance is stopped[\s\S]*When Chainfire fails/u],
   ])('of %s has the live facts, and leaves the rest to the opened page', (id, background) => {
     const state = sampleStore('healthy').getState();
     const preview = textOf(
@@ -162,7 +187,7 @@ describe('a preview', () => {
     );
     expect(textOf(<SubjectPage id={id} />, state)).toMatch(background);
     expect(preview).toContain('dependants');
-    expect(preview).not.toMatch(/if it stops|When Chainfire fails|About Chainfire/u);
+    expect(preview).not.toMatch(/If this instance is stopped|When Chainfire fails|About Chainfire/u);
   });
 });
 
@@ -184,7 +209,7 @@ describe('the quorum on the page of a service', () => {
     expect(gone('node05')).toEqual([
       '',
       'Quorum',
-      'disputed    4 of 5 votes, but not from one cluster',
+      'votes       4 of 5, but not from one cluster',
       'leader      node01 and node02',
       `fault       ${twoLeaders('node01', 'node02')}`,
     ]);
@@ -194,7 +219,7 @@ describe('the quorum on the page of a service', () => {
     expect(gone('node03', 'node04', 'node05')).toEqual([
       '',
       'Quorum',
-      'lost        2 of 5 votes, 3 needed',
+      'votes       2 of 5, 3 needed: the quorum is lost',
       'leader      none',
       `fault       ${twoLeaders('node01', 'node02')}`,
       'fault       no leader',

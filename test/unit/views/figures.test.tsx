@@ -40,16 +40,14 @@ describe('the figures of services', () => {
     [120, 40],
   ])('are sums on a quiet day at %i columns, and left out where nothing is counted', (columns, rows) => {
     const text = mount(counted('healthy'), columns, rows).text();
-    expect(text).toMatch(/STATE +node01 node02 node03 +MEMORY +CPU/u);
-    expect(text).toMatch(/iam .* 980 MiB +0\.9 %/u);
-    expect(text).toMatch(
-      columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +\d+ ms +\S+ +<1 min/u,
-    );
+    expect(text).toMatch(/STATE +\w*01 +\w*02 +\w*03 +CPU +MEMORY/u);
+    expect(text).toMatch(/iam .* 0\.9 % +980 MiB/u);
+    expect(text).toMatch(columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +<1 min/u);
   });
 
-  it('give way to the reasons in an outage, until they are asked for', () => {
+  it('stay beside the reasons in an outage', () => {
     const { text, press } = mount(counted('quorum-lost'));
-    expect(text()).not.toContain('MEMORY');
+    expect(text()).toMatch(/iam +⊘ blocked +by flaredb .* 980 MiB/u);
     expect(press('O')).toMatch(/▾MEMORY.*\n❯ +iam@node02 .* 900 MiB/u);
   });
 
@@ -73,7 +71,7 @@ describe('the figures of services', () => {
 });
 
 it('shows bars for each node, and sorts by them', () => {
-  const { press } = mount(counted('healthy'));
-  expect(press('2')).toMatch(/node02 .*■■· 50 % +■·· 40 % +■·· 25 %/u);
+  const { press } = mount(counted('healthy'), 200, 24);
+  expect(press('2')).toMatch(/node02 .* ■{4}·{4} +50 % +■{3}·{5} +40 % +■{2}·{6} +25 %/u);
   expect(press('O', 'O')).toMatch(/▾CPU.*\n❯node03 .* 70 %/u);
 });

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import type { CauseParts } from '../../../src/model/cluster.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { Header } from '../../../src/views/frame/header.tsx';
+import { StatusLines } from '../../../src/views/frame/status-lines.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { FIRST_STEP, pattern } from '../../helpers/screen-text.ts';
@@ -72,15 +73,15 @@ it('lists a milder cause beside the one that broke the quorum, and counts it for
 
 it('tells an operator who comes late what was wrong, and how to see it', () => {
   const text = (earlier: AppState['earlier'], columns: number): string =>
-    textOf(<Header rows={3} />, { ...healthy, earlier }, { columns });
+    textOf(<StatusLines />, { ...healthy, earlier }, { columns });
   const fromMs = Date.UTC(2026, 10, 23, 3);
   const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
   const earlier = { fromMs, toMs: fromMs + 180_000, sentence };
-  expect(text(earlier, 120)).toContain(`earlier 03:00:00 for 3 min: ${sentence} :how it began shows it.`);
+  expect(text(earlier, 120)).toMatch(pattern`earlier: 03:00:00 for 3 min: ${sentence} ─+ Type :how it began`);
   expect(text(earlier, 80)).toMatch(
-    /^ {3}earlier 03:00:00 for 3 min: Chainfire .*… :how it began shows it\.$/mu,
+    /^─ earlier: 03:00:00 for 3 min: Chainfire .*…[ ─]+Type :how it began ─$/mu,
   );
-  expect(text(undefined, 80)).not.toContain('past');
+  expect(text(undefined, 80)).not.toContain('earlier');
 });
 
 it('wraps a long verdict into a free row, and clips it where a cause needs that row', () => {

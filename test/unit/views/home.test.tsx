@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
-import type { AppStore } from '../../../src/state/store.ts';
+import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -29,13 +29,13 @@ const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
 };
 
 describe('the cursor', () => {
-  it('goes to the cause, with its page beside it, and on to the next one', () => {
+  it('goes to the cause, with its page below it, and on to the next one', () => {
     const store = sampleStore('healthy');
     const screen = mount(store, 120, 40);
     expect(cursorRow(screen.text())).toContain('chainfire');
     poll(store, 'fiberlb');
     expect(cursorRow(screen.text())).toContain('fiberlb');
-    expect(screen.text()).toMatch(/│ FiberLB +◐/u);
+    expect(screen.text()).toMatch(/\[details\].*\n FiberLB +◐/u);
     poll(store, 'novanet');
     expect(cursorRow(screen.text())).toContain('novanet');
   });
@@ -44,7 +44,7 @@ describe('the cursor', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
-    expect(cursorRow(screen.press('j'))).toContain('lightningstor');
+    expect(cursorRow(screen.press('j', 'j'))).toContain('lightningstor');
     poll(store, 'novanet');
     expect(cursorRow(screen.text())).toContain('lightningstor');
     expect(cursorRow(screen.press('g'))).toContain('chainfire');
@@ -72,14 +72,28 @@ describe('the cursor', () => {
   });
 
   it('goes to a node that is dead, which is a cross in every row', () => {
-    const screen = mount(sampleStore('node-lost'));
+    const screen = mount(sampleStore('node-lost'), 120, 40);
     expect(cursorRow(screen.text())).toMatch(/^❯✖ Node node02/u);
-    expect(screen.text()).toMatch(/ iam .* ● +✖ no answer +●$/mu);
+    expect(screen.text()).toMatch(/ iam .* ● +✖ no answer +● /u);
     expect(screen.press('\r')).toContain(' Node node02 ');
   });
 });
 
 describe('a level', () => {
+  it('has only a number if it has no name, and its page opens from the palette', () => {
+    const state = sampleStore('healthy').getState();
+    const unnamed = <T extends object>(levels: readonly T[]) => levels.map((one) => ({ ...one, title: '' }));
+    const topology = { ...state.topology, levels: unnamed(state.topology.levels) };
+    const cluster = { ...state.cluster, topology, levels: unnamed(state.cluster.levels) };
+    const screen = mount(createStoreFrom({ ...state, topology, cluster }));
+    const text = screen.text();
+    expect(text).toMatch(
+      /LEVEL SERVICE .*\n❯1 ┬─▸ chainfire .*\n {3}└─▸ flaredb .*\n 2 ──▸ iam .*\n 3 ┬─▸ plasmavmc /u,
+    );
+    expect(text).not.toContain('Level');
+    expect(screen.press(':', ...'level 2', '\r')).toMatch(/Level 2 +● ok.*Services\s+● iam/su);
+  });
+
   it('folds, keeps its verdict, and opens for whoever looks for a service in it', () => {
     const screen = mount(sampleStore('quorum-lost'));
     const folded = screen.press('h', 'h');

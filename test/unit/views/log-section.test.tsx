@@ -141,15 +141,16 @@ describe('the log of an instance', () => {
 });
 
 describe('the tail of several logs', () => {
-  it('fills its viewport with the newest lines, or says why there are none', () => {
+  it('fills its viewport with the newest lines', () => {
     const store = sampleStore('healthy');
     const tail = (): string => {
       const state = store.getState();
       const instances = [...state.cluster.instances.values()].filter(({ id }) => id === ID);
-      return textOf(<LogTail instances={instances} />, state, { rows: 2 }).trimEnd();
+      return textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, state, {
+        rows: 2,
+      }).trimEnd();
     };
     tell(store, journal({ state: 'live', sinceMs: 0 }));
-    expect(tail()).toBe(' No lines yet.');
     tell(store, log(line(1), line(2), line(3)));
     expect(tail()).toBe(` 14:02:33  node01  line 2\n 14:02:34  node01  line 3`);
   });
@@ -189,12 +190,54 @@ describe('the section about the ssh data of a node', () => {
   });
 });
 
-it("leaves the rejections of plasmatop's own requests out of the log pane", () => {
+it("leaves plasmatop's own requests and their rejections out of the log pane", () => {
   const store = sampleStore('healthy');
-  const texts = ['LOG:  invalid length of startup packet', 'Not Found: /no-such-page-of-plasmatop'];
+  const texts = [
+    'LOG:  invalid length of startup packet',
+    'Not Found: /no-such-page-of-plasmatop',
+    '<address> - - "GET /health HTTP/1.1" 200 2 ',
+  ];
   tell(store, log(line(0), ...texts.map((text) => line(1, { text }))));
   const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === ID);
-  expect(linesOf(textOf(<LogTail instances={instances} />, store.getState()))).toEqual([
-    expect.stringContaining('line 0'),
-  ]);
+  expect(
+    linesOf(textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, store.getState())),
+  ).toEqual([expect.stringContaining('line 0'), expect.stringContaining('L also shows')]);
+});
+
+it.each([
+  [
+    'the message of a logfmt line first',
+    ['ts=12:00 level=warn caller=a.go msg="disk \\"a\\" is slow" ms=40'],
+    'WARN disk "a" is slow  caller=a.go ms=40',
+  ],
+  [
+    'a rejected request for the page of a check',
+    ['"GET /health HTTP/1.1" 403 2 -'],
+    '"GET /health HTTP/1.1" 403 2 -',
+  ],
+  [
+    'the path of a request first',
+    ['<address>:38215 [31/Dec/2026:18:39:17.052] web/a 0/0/0/2/2 200 378 "GET /cart HTTP/1.1"'],
+    'GET /cart  <address>:38215 web/a 0/0/0/2/2 200 378',
+  ],
+  ['a logfmt line that was cut', ['level=info msg="start with a long…'], 'INFO start with a long…'],
+  ['a line unchanged that only begins like logfmt', ['a=1 msg=x and more'], 'a=1 msg=x and more'],
+  [
+    'a stack trace as one line',
+    ['Traceback (most recent call last):', 'File "app.py", line 3, in main', 'run()', 'KeyError: cart'],
+    'KeyError: cart (stack trace folded)',
+  ],
+  [
+    'a health check that got a server error',
+    ['"GET /health HTTP/1.1" 503 2 -'],
+    '"GET /health HTTP/1.1" 503 2 -',
+  ],
+])('shows %s in the log pane', (_, texts, expected) => {
+  const store = sampleStore('healthy');
+  tell(store, log(...texts.map((text) => line(1, { text }))));
+  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === ID);
+  const text = textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, store.getState(), {
+    rows: 6,
+  });
+  expect(text.trim()).toBe(`14:02:32  node01  ${expected}`);
 });

@@ -91,13 +91,13 @@ it('names the row that a pane still shows, while the keys are those of the new r
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   const screen = mount(store, 120, 40);
-  expect(screen.press('g', 'l', 'j')).toMatch(/│ chainfire on node01[\s\S]*r restart/u);
+  expect(screen.press('g', 'l', 'j')).toMatch(/─ chainfire on node01:[\s\S]*r restart/u);
 
   press(store, ['k', 'k']);
   expect(screen.text()).toMatch(/❯. Level 1/u);
-  expect(screen.text()).toContain('│ chainfire on node01');
+  expect(screen.text()).toContain('─ chainfire on node01:');
   store.dispatch({ kind: 'quiet' });
-  expect(screen.text()).not.toContain('│ chainfire on node01');
+  expect(screen.text()).not.toContain('─ chainfire on node01:');
   expect(screen.text().split('\n').at(-1)).not.toContain('r restart');
 
   press(store, ['j', 'j', 'j']);
@@ -118,5 +118,5 @@ it('draws a change on a node while the cursor is on its way', () => {
   } as const;
   const observations = [{ kind: 'log', node: 'node01', lines: [line], dropped: 0 }] as const;
   store.dispatch({ kind: 'observed', nowMs: NOW_MS, observations });
-  expect(screen.text()).toMatch(/log of flaredb[\s\S]*compacted/u);
+  expect(screen.text()).toMatch(/flaredb: \[log\][\s\S]*compacted/u);
 });

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { EventsView } from '../../../src/views/events/events-view.tsx';
-import { RecentChanges, recentChangesOf } from '../../../src/views/tree/home-lists.tsx';
+import { RecentChanges, recentChangesOf } from '../../../src/views/report/recent-changes.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -28,7 +28,7 @@ it('the whole view has the changes between the faults, and says whose journal is
   const blindSpots = new Map([['node02', [spot]]]);
   const text = textOf(<EventsView />, { ...state, facts: { ...state.facts, changes, blindSpots } });
   expect(text).toContain('Cannot read on node02: changes (no permission to read the journal).');
-  expect(text).toMatch(/blocked[\s\S]*node01, node02 +› file +iam\.toml in \/etc\/iam[\s\S]*down/u);
+  expect(text).toMatch(/blocked[\s\S]*node01, node02 +› file +\/etc\/iam\/iam\.toml[\s\S]*down/u);
 });
 
 it('leave out first results', () => {

@@ -31,13 +31,13 @@ const heard = (store: AppStore, ...keys: readonly string[]): readonly string[] =
 describe('the screen-reader mode', () => {
   it('reads the row and its position after a move', () => {
     const store = sampleStore('quorum-lost');
-    expect(heard(store, 'j')).toEqual(['flaredb blocked by chainfire; row 3 of 12']);
-    expect(heard(store, 'k', 'l')).toEqual([
-      `chainfire down ${noQuorum(1, 3)}; row 2 of 12`,
-      `3 rows more; chainfire down ${noQuorum(1, 3)}; row 2 of 15`,
+    expect(heard(store, 'j', 'j', 'j').slice(2)).toEqual(['flaredb blocked by chainfire; row 5 of 15']);
+    expect(heard(store, 'k', 'k', 'k', 'l').slice(2)).toEqual([
+      `chainfire down ${noQuorum(1, 3)}; row 2 of 15`,
+      `1 row more; chainfire down ${noQuorum(1, 3)}; row 2 of 16`,
     ]);
     expect(heard(store, 'j', 'j')[1]).toBe(
-      `chainfire on node02 down ${failedWithExit(3)}, start limit hit, 5 restarts; row 4 of 15`,
+      `chainfire on node02 down ${failedWithExit(3)}, start limit hit, 5 restarts; row 4 of 16`,
     );
     expect(heard(store, ' ')[0]).toMatch(/^marked, chainfire on node02 down/);
   });

@@ -10,7 +10,6 @@ import { askUnitList } from '../../../src/observe/systemd/unit-list.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { ownTargets } from '../../../src/state/own-commands.ts';
 import { createAppStore } from '../../../src/state/store.ts';
-import { nextTimersOf } from '../../../src/state/units.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { worldOf } from '../diagnose/world.ts';
 
@@ -50,14 +49,14 @@ it('shows the failed first, folds equal units, sorts, and names the nodes that i
     node02: list,
     node03: { units: [], atMs: 0, lack: 'no answer' },
   });
-  expect(first).toMatch(/SINCE\n.✖ backup +failed +node01 \+1 +7 s/u);
+  expect(first).toMatch(/SINCE\n.✖ backup +failed +node\[01-02\] +7 s/u);
   expect(first.replace(/\s+/gu, ' ')).toContain(
     'summed from the processes on these nodes: node01, node02 · no answer: node03 · not connected: node04',
   );
-  expect(press('O')).toMatch(/SINCE\n.● patroni@15-shop +running +node01 \+1 +136 MiB/u);
+  expect(press('O')).toMatch(/SINCE\n.● patroni@15-shop +running +node\[01-02\] +273 MiB/u);
   expect(press('l')).toMatch(/\n ● {3}patroni@15-shop +running +node02 +136 MiB/u);
   const timers = press('/', ...'timer waiting', '\r');
-  expect(timers).toMatch(/cal\.timer +next in 5 s .*\+1 +5 s/u);
+  expect(timers).toMatch(/cal\.timer +next in 5 s .*-02\] +5 s/u);
   expect(timers).toMatch(/soon\.timer +next in 1 h/u);
 });
 
@@ -125,11 +124,4 @@ it('lists a unit that is installed and not loaded, but no template', async () =>
     { unit: 'etcd.service', active: 'active' },
     { unit: 'spare.service', active: 'inactive', isWatchable: true },
   ]);
-});
-
-it('names each timer once, the soonest first', async () => {
-  const list = await listOf();
-  const timers = nextTimersOf(open({ node01: list, node02: list }).store.getState());
-  expect(timers[0]).toMatchObject({ unit: 'cal.timer', nodes: ['node01', 'node02'] });
-  expect(timers.filter(({ unit }) => unit === 'soon.timer')).toHaveLength(1);
 });

@@ -2,16 +2,19 @@
 
 import { UNIT_SORTS } from '../../../model/unit-list.ts';
 import { isUnfolded, matrixRows } from '../../boot.ts';
+import { blindSpotListOf } from '../../derived.ts';
 import { withDialog } from '../../dialog.ts';
 import { canUnfold, fold, moveColumn, sortByNext } from '../../move.ts';
 import { atNextProblem } from '../../next-problem.ts';
 import { push, replaceTop, withEffect, withTop, withUi } from '../../outcome.ts';
+import { openNextTab, paneTabsOf } from '../../pane/tabs.ts';
 import { placeToRead, showRemotePage } from '../../remote-page.ts';
 import { markableIds } from '../../resolve-target.ts';
 import { cancelDialog } from '../../rollouts.ts';
 import { nodeToWatch, selectedGroup, selectedRollout, selectedRow, selectedSubject } from '../../rows.ts';
-import { open, toggle, unsorted } from '../../stack.ts';
+import { open, show, toggle, unsorted } from '../../stack.ts';
 import { frameOf, isOneHost, shown } from '../../state.ts';
+import { hasQuietHeader } from '../../story.ts';
 import { acting, type KeyRow, LISTS } from '../binding.ts';
 import { stopToForecast } from '../conditions.ts';
 
@@ -66,11 +69,30 @@ export const LOOKING_KEYS = [
     run: (state) => atNextProblem(state) ?? { state, effects: [], notice: 'nothing is broken here' },
   },
   {
+    chords: ['tab'],
+    command: 'next-tab',
+    scopes: ['tree', 'nodes'],
+    title: 'next tab',
+    help: 'Switch the pane of the selected or marked rows: log, requests, errors, checks, processes with ports, graphs, versions. Only tabs with content are offered.',
+    enabled: (state) => paneTabsOf(state).length > 0 || 'nothing is selected',
+    run: openNextTab,
+  },
+  {
+    chords: [],
+    command: 'blind-spots',
+    scopes: ['view'],
+    title: 'blind spots',
+    help: 'List what plasmatop cannot see, with the remedies, and also all notes and the evidence of health.',
+    footer: (state) =>
+      state.ui.stack.length === 1 && hasQuietHeader(state) && blindSpotListOf(state).length > 0,
+    run: (state) => show(state, 'blind-spots'),
+  },
+  {
     chords: ['/'],
     command: 'filter',
     scopes: ['tree', 'nodes', 'events', 'units'],
     title: 'filter',
-    help: 'Show only rows that contain every word you type.',
+    help: 'Show only rows that contain every word you type. A port finds its service, and "restart" or "reboot" finds what needs one.',
     footer: true,
     run: (state) => withUi(state, { filter: { ...state.ui.filter, editing: true } }),
   },

@@ -174,7 +174,7 @@ test.each([
     {
       unit: 'iam.service',
       isNew: true,
-      text: '[error] no socket, client: ***, request: "GET /pay?*** HTTP/1.1"',
+      text: '[error] no socket, client: <address>, request: "GET /pay?*** HTTP/1.1"',
     },
   ]);
 });

@@ -2,6 +2,7 @@
 
 import { appendFileSync, statSync, truncateSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { addRequests, newRequestHistory, trafficOf } from '../../../../src/logs/request-history.ts';
 import { type LogFile, RANGE_BYTES, rangesToRead } from '../../../../src/observe/files/follow.ts';
 import { configuredFormats } from '../../../../src/observe/files/log-formats.ts';
 import { parseRanges } from '../../../../src/observe/files/read-ranges.ts';
@@ -252,4 +253,21 @@ it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () =
     .at(-1)
     ?.requests.reduce((sum, { count }) => sum + count, 0);
   expect(counted).toBeGreaterThan(5000);
+});
+
+it('gives each path its rate, its errors and its 95th percentile, and names no path that never worked', () => {
+  const request = (ms: number, status: number, path: string) =>
+    haproxy('203.0.113.9', `0/0/0/${ms}/${ms}`, status, path);
+  const lines = [
+    ...Array.from({ length: 100 }, (_, at) => request(4 * (at + 1), 200, '/cart')),
+    ...[200, 200, 200, 500].map((status) => request(7, status, '/pay')),
+    request(1, 404, '/made-up'),
+  ];
+  const history = newRequestHistory();
+  addRequests(history, 60_000, readLog(lines.join(''))?.requests ?? []);
+  expect(trafficOf(history, 60_000).paths?.toSorted((a, b) => b.perSecond - a.perSecond)).toEqual([
+    { path: '/cart', perSecond: 20, errorShare: 0, rejectedShare: 0, p95Ms: 380 },
+    { path: '/pay', perSecond: 0.8, errorShare: 0.25, rejectedShare: 0, p95Ms: 7 },
+    { path: '', perSecond: 0.2, errorShare: 0, rejectedShare: 1, p95Ms: 1 },
+  ]);
 });

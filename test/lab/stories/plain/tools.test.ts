@@ -1,5 +1,6 @@
 /** Watches, searches and restarts on a host with other tools, shells and rights than Debian's own. */
 import { describe, expect, it } from 'vitest';
+import { palette } from '../../../helpers/keys.ts';
 import {
   downOn,
   healthyPattern,
@@ -167,6 +168,8 @@ describe('what is out of sight', () => {
     expect(await problems(at)).toContainEqual(expect.objectContaining({ check: 'journal' }));
     expect((await at.run('logs', 'api')).exitCode).not.toBe(0);
     const screen = await at.open(120);
-    await screen.until(/Cannot read on node01: errors in the logs/);
+    await screen.until(/\d blind spot/);
+    await screen.press(...palette('blind spots'));
+    await screen.until(/errors in the logs on node01: /);
   });
 });

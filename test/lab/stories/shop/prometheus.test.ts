@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { palette } from '../../../helpers/keys.ts';
 import { pattern, RECOVERED_IN, restartTitle } from '../../../helpers/screen-text.ts';
 import { configDesk, confirm, dropIn, lab, onHost, ownDirectory, sh } from '../../hosts.ts';
 import { labScript, ownLab } from '../../script.ts';
@@ -135,7 +136,9 @@ describe('a cluster that Prometheus watches', () => {
     await session.until(/Node node02[\s\S]*nginx +down +.*stopped/);
     await confirm(session, 'r', restartTitle('nginx', 'node02'));
     await session.until(pattern`restart nginx@node02 +succeeded|${RECOVERED_IN}`);
-    await session.until(/etcd ●●● 3 of 3 votes[\s\S]*Node node02[\s\S]*nginx +ok/);
+    await session.until(/Node node02[\s\S]*nginx +ok/);
+    await session.press(...palette('blind spots'));
+    await session.until(/etcd ●●● 3 of 3 votes/);
     const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes).toMatchObject([{ verb: 'restart', target: 'nginx@node02', outcome: 'succeeded' }]);
   });

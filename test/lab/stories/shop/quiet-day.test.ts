@@ -55,7 +55,7 @@ it('answers the questions of a quiet day in one console', async () => {
     await screen.until(end);
   };
   const before = await workers();
-  await reload(/2 of 2 done/);
+  await reload(/2 of 2 done in/);
   const after = await workers();
   expect(after.filter((pid, index) => pid === before[index])).toEqual([]);
   await sh('node01', `echo nonsense >${BROKEN}`);

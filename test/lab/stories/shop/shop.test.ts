@@ -49,9 +49,9 @@ const replicated = (): Promise<void> =>
 const isReadOnly = (node: string): Promise<string> =>
   onHost('node01', 'psql', '-h', node, '-U', 'postgres', '-Atc', 'select pg_is_in_recovery()');
 
-/** The level under whose heading the tree shows the service. */
+/** The level of a service in the tree, whose number stands before the level's first service. */
 const levelOf = (text: string, service: string): number =>
-  Number(new RegExp(`[\\s\\S]*Level (\\d) [\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
+  Number(new RegExp(`[\\s\\S]*^[ ❯](\\d) [┬─][\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
 
 const isTree = (text: string): boolean => {
   const [etcd, postgresql, nginx, haproxy] = ['etcd', 'postgresql|patroni', 'nginx', 'haproxy'].map((name) =>
@@ -187,7 +187,7 @@ describe('a shop that no file describes', () => {
 
     await session.press('/', 'etcd', 'enter', 'g');
     await confirm(session, 'r', 'Start etcd on 2 nodes');
-    await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done/);
+    await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done in/);
     await session.until(healthy);
     await replicated();
     // Both start together, so either may be ready first.
@@ -309,7 +309,7 @@ describe('a shop that no file describes', () => {
     await session.until(
       pattern`HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*${CAUSE_LABEL} +haproxy`,
     );
-    expect(session.text()).toMatch(/▸ patroni +● ok/);
+    expect(session.text()).toMatch(/▸ patroni +● primary on/);
     await reload('s/port 8009/port 8008/');
     await session.until(healthy);
   });

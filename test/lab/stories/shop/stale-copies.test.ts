@@ -1,6 +1,7 @@
 /** Tests on a real Patroni, Redis and etcd that a plain yes promotes no stale copy, and counts no dead voter. */
 import { expect, it } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
+import type { Session } from '../../../e2e/driver.ts';
 import { palette } from '../../../helpers/keys.ts';
 import { healthyPattern, NEXT_LABEL, pattern, READY_FOR_YES } from '../../../helpers/screen-text.ts';
 import { bareDesk, dropIn, lab, type Node, nodes, onHost, plain, sh, shown } from '../../hosts.ts';
@@ -17,11 +18,19 @@ const primary = async (): Promise<Node> => {
   return nodes[roles.indexOf('f')] as Node;
 };
 
+/** Waits until the console counts the votes of all three members. Ends in the tree. */
+const untilAllVote = async (session: Session): Promise<void> => {
+  await session.until(healthy);
+  await session.press(...palette('blind spots'));
+  await session.until((text) => healthy.test(text) && /patroni ●●● 3 of 3 votes/iu.test(text));
+  await session.press('1');
+};
+
 /** Opens a console, stops both replicas, and then places orders that only the primary has. */
 const withStaleReplicas = async () => {
   const at = bareDesk();
   const session = await at.open(160, 40);
-  await session.until((text) => healthy.test(text) && /patroni .*3 of 3 votes/iu.test(text));
+  await untilAllVote(session);
   const leader = await primary();
   const replicas = nodes.filter((node) => node !== leader);
   await expect.poll(() => lab('use')).toBe('');
@@ -86,7 +95,7 @@ it("needs the name to run a timer's job that would start a stale replica through
 
 it('needs the name to start the former primary after a replica took over without its writes', async () => {
   const session = await bareDesk().open(160, 40);
-  await session.until((text) => healthy.test(text) && /patroni .*3 of 3 votes/iu.test(text));
+  await untilAllVote(session);
   const leader = await primary();
   const sql = (query: string) =>
     onHost(leader, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query);

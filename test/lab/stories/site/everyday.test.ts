@@ -12,7 +12,7 @@ it('finds the busy process, runs the job of a timer, and shows the failed reques
 
   await sh('node01', 'systemd-run -q --unit report sha256sum /dev/zero');
   await session.press('2', 'enter');
-  await session.until(/COMMAND *\n +\d+ +[\d.]+ % .* report +\S*sha256sum/u);
+  await session.until(/COMMAND *\n +report +\d+ +[\d.]+ % .* \S*sha256sum/u);
   await sh('node01', 'systemctl stop report');
 
   await session.press('3', '/', 'backup.timer', 'enter');
@@ -27,4 +27,33 @@ it('finds the busy process, runs the job of a timer, and shows the failed reques
   );
   await session.press('esc', '1', '/', 'nginx', 'enter', 'L');
   await session.until(/node02 .*"GET \/product\?id=\d+ HTTP\/1\.1" 500 /u);
+});
+
+it('shows versions, and finds what needs a restart, a reload or a reboot after an update', async () => {
+  for (const node of ['node01', 'node02'] as const) await sh(node, 'touch /usr/sbin/php-fpm8.2');
+  await sh('node02', 'echo >>/etc/nginx/nginx.conf && touch /run/reboot-required');
+  const session = await bareDesk().open(140, 50);
+  await session.until(/postgresql +● primary on node03 .* 15\.\d+/u);
+  await session.until(/nginx +● needs a restart .* 1\.22\.1/u);
+  await session.until(/A reboot is needed on node02/u);
+
+  await sh('node02', 'systemctl reload nginx');
+  await session.until(/nginx +● ok/u);
+  await session.press('/', 'restart', 'enter');
+  await session.press('r');
+  // No instance has started with the new program yet, so the restart needs the name.
+  await session.until(/Type php8\.2-fpm to continue.*after the name/su);
+  await confirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
+  await session.until(/No row matches.*2 of 2 done/su);
+});
+
+it("shows a balancer's backends and requests, and finds the clients of a port", async () => {
+  const session = await bareDesk().open(120, 90);
+  await session.until(healthyPattern({ nodes: 3 }));
+  await session.press(':', 'haproxy node01', 'enter', 'enter');
+  await session.until(/BACKEND +SERVER +STATE *\n.*● UP/u);
+  await session.press('G');
+  await session.until(/\/product +node01 +[\d.]+ +0 % +\d+ % +\d+ ms/u);
+  await session.press('1', '/', '5432', 'enter', 'g', 'enter');
+  await session.until(/node03 +5432\/tcp .* 1 from node02/u);
 });

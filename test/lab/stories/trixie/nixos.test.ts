@@ -90,3 +90,24 @@ it('blames a generation for the next boot only when that boot has come', async (
     'nixos-rebuild switch --rollback',
   );
 });
+
+it('finds a service that runs an older build, and a generation that needs a reboot', async () => {
+  await declare('cart', '1.1', 'sleep infinity; exit');
+  await rebuild('switch');
+  // This is the state in which `restartIfChanged = false` leaves a unit.
+  const next = `/nix/store/${'a'.repeat(32)}-cart-1.2/bin/cart`;
+  const folder = '/run/systemd/system/cart.service.d';
+  await sh(
+    NODE,
+    `mkdir -p ${folder} && printf '[Service]\\nExecStart=\\nExecStart=${next}\\n' >${folder}/next.conf && systemctl daemon-reload`,
+  );
+  await sh(
+    NODE,
+    `unshare -m sh -c 'mount -o remount,bind,rw /nix/store; touch /run/booted-system/kernel /nix/var/nix/profiles/system/kernel'`,
+  );
+  const session = await shopDesk().open(200, 90);
+  await session.until(/A reboot is needed on node02/u);
+  await session.press('2', 'enter', 'G');
+  await session.until(/cart +node02 +cart +1\.2 +needs a restart: \S+ and 1 more changed/u);
+  await session.until(/shop +node02 +shop +1\.0 +none/u);
+});

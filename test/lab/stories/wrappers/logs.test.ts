@@ -1,5 +1,6 @@
 /** Tests what is concluded from the configurations and logs of real web servers, with only the name of the node. */
 import { expect, it } from 'vitest';
+import { palette } from '../../../helpers/keys.ts';
 import { bareDesk, onHost, sh, statusSays } from '../../hosts.ts';
 
 const NODE = 'node01';
@@ -29,6 +30,8 @@ it('finds an outage in a buffered log of a custom format, in a folder that is a 
   );
   await startVisitors();
   const session = await bareDesk(['--nodes', NODE]).open(120, 40);
+  await session.until(/healthy\. +[\d.]+ req\/s +0 % errors/u);
+  await session.press(...palette('blind spots'));
   await session.until(/nginx answers [\d.]+ requests a second without server errors/u);
   await sh(NODE, 'touch /run/broken');
   await session.until(/% of requests fail .*\/cart returns 500/u);
@@ -40,7 +43,9 @@ it('gives the same blind spot in the console, in status and in doctor', async ()
   await startNginx('server { listen 80; access_log off; root /var/www/html; }');
   const desk = bareDesk(['--nodes', NODE]);
   const session = await desk.open(120, 40);
-  await session.until(/Cannot read on node01: the requests of nginx \(they are not logged\)/u);
+  await session.until(/\d blind spot/u);
+  await session.press(...palette('blind spots'));
+  await session.until(/the requests of nginx on node01: they are not logged\s.*set access_log/su);
   for (const command of ['status', 'doctor'])
     expect((await desk.run(command)).stdout).toMatch(
       /the requests of nginx: they are not logged\s.*set access_log/su,

@@ -35,7 +35,7 @@ describe('the plan of a restart that systemd would only half do', () => {
     });
     expect(plan.quorum).toMatchObject([
       { service: 'chainfire', during: 2, after: 2 },
-      { service: 'flaredb', during: 2, after: 3 },
+      { service: 'flaredb', during: 2, after: 2 },
     ]);
     expect(changedSince(before, plan, 0)).toEqual([
       `systemd would stop chainfire and not start it again: ${CONDITION} is not met: check the plan again`,

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { frameFor, MIN_COLUMNS, MIN_ROWS, paneColumns } from '../../../../src/hooks/screen/layout.ts';
-import type { ClusterNode } from '../../../../src/model/inventory.ts';
-import { nameColumnsOf, treeColumns } from '../../../../src/views/tree/columns.ts';
+import { frameFor, MIN_COLUMNS, MIN_ROWS } from '../../../../src/hooks/screen/layout.ts';
+import type { TreeShape } from '../../../../src/views/tree/columns.ts';
+import { CURVE_COLUMNS, treeColumns, UNIT_COLUMNS } from '../../../../src/views/tree/columns.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 
@@ -29,51 +29,51 @@ describe('frameFor', () => {
   it('fits three levels, nine services and two failed steps into 80x24', () => {
     expect(frameFor({ columns: 80, rows: 24 }).listRows).toBeGreaterThanOrEqual(3 + 9 + 2);
   });
-
-  it('has a side pane from 120 columns on, and leaves the tree at least 72', () => {
-    expect(paneColumns(119)).toBe(0);
-    fc.assert(
-      fc.property(fc.integer({ min: 120, max: 400 }), (width) => {
-        expect(paneColumns(width)).toBeGreaterThanOrEqual(40);
-        expect(width - paneColumns(width)).toBeGreaterThanOrEqual(72);
-      }),
-    );
-  });
 });
 
 describe('treeColumns', () => {
-  const names = [{ name: 'lightningstor', depth: 0 }];
+  const FIGURES = ['requests', 'errors', 'p95', 'memory', 'cpu', 'uptime', 'restarts'] as const;
+  const nodesOf = (count: number) => sampleInventory(count).nodes.map(({ name }) => name);
+  const shapes = fc.record({
+    nodes: fc.constantFrom(1, 2, 3, 5, 10, 11, 200).map(nodesOf),
+    nameColumns: fc.integer({ min: 6, max: 70 }),
+    hasLevelNumbers: fc.boolean(),
+    hasVersions: fc.boolean(),
+    measured: fc.subarray([...FIGURES]).map((names) => new Set(names)),
+  });
+  const widthsAt = (shape: TreeShape, width: number): readonly number[] => {
+    const { level, name, state, cells, exceptions, version, figures, curved } = treeColumns(shape, width);
+    const ofFigures = FIGURES.map((one) => (figures.includes(one) ? UNIT_COLUMNS[one].width : 0));
+    const ofCells = cells ? shape.nodes.length * (cells.width + 1) : 0;
+    return [level, name, state, ofCells, exceptions, version, curved.length * CURVE_COLUMNS, ...ofFigures];
+  };
 
-  it('never needs more columns than there are', () => {
+  it('fits the terminal, and narrows no column when the terminal gets wider', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 60, max: 300 }), fc.integer({ min: 1, max: 240 }), (width, count) => {
-        const { nodes } = sampleInventory(count);
-        const { name, state, cells } = treeColumns(nodes, nameColumnsOf(names, nodes), width);
-        expect(
-          1 + name + 1 + state + 1 + (cells === undefined ? 0 : count * (cells.width + 1) - 1),
-        ).toBeLessThanOrEqual(width);
+      fc.property(shapes, fc.integer({ min: MIN_COLUMNS, max: 220 }), (shape, width) => {
+        const widths = widthsAt(shape, width);
+        expect(widths.reduce((sum, one) => sum + one, 3)).toBeLessThanOrEqual(width);
+        expect(widthsAt(shape, width + 1).filter((one, at) => one < (widths[at] ?? 0))).toEqual([]);
       }),
-      { numRuns: cases(300) },
+      { numRuns: cases(1000) },
     );
   });
 
-  it('labels the nodes if they are few, with only the differing part if the names are long together', () => {
-    const labelsOf = (nodes: readonly ClusterNode[]): readonly string[] => {
-      const { cells } = treeColumns(nodes, nameColumnsOf(names, nodes), 80);
-      return cells?.labels ?? [];
-    };
-    expect(labelsOf(sampleInventory(3).nodes)).toEqual(['node01', 'node02', 'node03']);
-    expect(labelsOf(sampleInventory(9).nodes).slice(0, 2)).toEqual(['01', '02']);
-    expect(labelsOf(sampleInventory(20).nodes)).toEqual([]);
-    const named = ['ash', 'birch', 'cedar', 'elm', 'fir'].map((name) => ({
-      ...sampleInventory(1).nodes[0],
-      name,
-    }));
-    expect(labelsOf(named as readonly ClusterNode[])).toEqual(['ash', 'birch', 'cedar', 'elm', 'fir']);
-  });
-
-  it('has text cells for three nodes in 80 columns', () => {
-    const three = sampleInventory(3).nodes;
-    expect(treeColumns(three, nameColumnsOf(names, three), 80).cells?.width).toBe(11);
+  it('labels the nodes if they are few, with only the differing part if their names do not fit', () => {
+    const labelsOf = (nodes: readonly string[]) =>
+      treeColumns(
+        { nodes, nameColumns: 15, hasLevelNumbers: false, hasVersions: false, measured: new Set() },
+        80,
+      ).cells?.labels;
+    expect(labelsOf(nodesOf(3))).toEqual(['node01', 'node02', 'node03']);
+    expect(labelsOf(nodesOf(9))?.slice(0, 2)).toEqual(['01', '02']);
+    expect(labelsOf(nodesOf(20))).toBeUndefined();
+    expect(labelsOf(['ash', 'birch', 'cedar', 'elm', 'fir'])).toEqual([
+      'ash',
+      'birch',
+      'cedar',
+      'elm',
+      'fir',
+    ]);
   });
 });

@@ -103,8 +103,8 @@ describe('the check of configured keys', () => {
   });
 
   it('accepts a free key for another command, but not for two', () => {
-    expect(faults({ 'next-problem': ['tab'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
-    expect(faults({ copy: ['tab'], pause: ['tab'] })).toHaveLength(1);
+    expect(faults({ 'next-problem': ['f2'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
+    expect(faults({ copy: ['f2'], pause: ['f2'] })).toHaveLength(1);
   });
 
   it('refuses the key that answers yes for a command that acts', () => {

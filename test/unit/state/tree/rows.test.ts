@@ -35,7 +35,7 @@ const services = [
 /** The tree as an operator would draw it. */
 const drawn = (rows: readonly TreeRow[]): string[] =>
   rows.map((row) => {
-    const guides = { tee: '├─', corner: '└─', line: '│ ', blank: '  ' };
+    const guides = { first: '┬─', only: '──', tee: '├─', corner: '└─', line: '│ ', blank: '  ' };
     const name = row.id.replace(/^[a-z]+:/u, '');
     const edge = row.kind === 'service' && row.edge !== undefined ? ` (${row.edge})` : '';
     const also =
@@ -74,8 +74,10 @@ describe('the tree by levels', () => {
     expect(rows[at + 1]).toMatchObject({ depth: 2, foldable: false });
   });
 
-  test('does not move services that break', () => {
-    expect(ids(rowsOf(broken))).toEqual(ids(rowsOf(healthy)));
+  test('does not reorder services that break, and adds only their broken instances', () => {
+    const added = ['instance:chainfire@node02', 'instance:chainfire@node03', 'instance:flashdns@node02'];
+    expect(ids(rowsOf(broken))).toEqual(expect.arrayContaining(added));
+    expect(ids(rowsOf(broken)).filter((id) => !added.includes(id))).toEqual(ids(rowsOf(healthy)));
   });
 });
 

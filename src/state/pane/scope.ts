@@ -1,0 +1,85 @@
+/** Decides what the pane below the tree and the nodes is about: the marked instances, or else the selected row. Pure. */
+
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instancesAmong, instancesOf } from '../../model/lookup.ts';
+import type { ResourceRef } from '../../model/resource-ref.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { plural } from '../../model/text/durations.ts';
+import { SYSTEM_LEVEL } from '../../model/topology.ts';
+import { oncePerState, shownCluster } from '../derived.ts';
+import { markedTargets } from '../resolve-target.ts';
+import { selectedGroup, selectedSubject } from '../rows.ts';
+import type { AppState, ResourceId } from '../state.ts';
+import { topFrame } from '../state.ts';
+import { nodeRowId } from '../subjects.ts';
+
+export type PaneScope = {
+  /** "haproxy", "node02", "3 marked nodes". */
+  readonly name: string;
+  /** The selected row; absent if the scope consists of marks. */
+  readonly subject?: ResourceId;
+  /** Those with a problem come first. */
+  readonly instances: readonly InstanceState[];
+  /** The nodes that are meant as a whole. */
+  readonly wholeNodes: readonly NodeName[];
+};
+
+const problemsFirst = (instances: readonly InstanceState[]): readonly InstanceState[] =>
+  instances.toSorted((one, other) => Number(one.verdict === 'ok') - Number(other.verdict === 'ok'));
+
+const instancesBelow = (cluster: Cluster, ref: ResourceRef): readonly InstanceState[] => {
+  switch (ref.kind) {
+    case 'level':
+      return (cluster.levels.find(({ number }) => number === ref.level)?.services ?? []).flatMap((name) =>
+        instancesOf(cluster, name),
+      );
+    case 'service':
+      return instancesOf(cluster, ref.service);
+    case 'instance':
+      return instancesAmong(cluster, [ref]);
+    case 'node':
+      return [...cluster.instances.values()].filter(({ node }) => node === ref.node);
+    default:
+      return [];
+  }
+};
+
+const nameOf = (ref: ResourceRef): string => {
+  if (ref.kind === 'level') return ref.level === SYSTEM_LEVEL ? 'system' : `level ${ref.level}`;
+  if (ref.kind === 'service') return ref.service;
+  return 'node' in ref ? targetPhrase(ref) : '';
+};
+
+/** The scope of one row, or of its page. */
+const scopeOf = (state: AppState, subject: ResourceId | undefined): PaneScope => {
+  const ref = refOf(subject);
+  if (ref === undefined) return { name: '', instances: [], wholeNodes: [] };
+  const instances = problemsFirst(instancesBelow(shownCluster(state), ref));
+  return { name: nameOf(ref), subject, instances, wholeNodes: ref.kind === 'node' ? [ref.node] : [] };
+};
+
+export const nodesIn = (instances: readonly InstanceState[]): readonly NodeName[] => [
+  ...new Set(instances.map(({ node }) => node)),
+];
+
+/** The scope of the pane, or of the open page. A group of nodes with one problem has the details of its first node. */
+export const paneScopeOf = oncePerState((state): PaneScope => {
+  const cluster = shownCluster(state);
+  const marked = problemsFirst(instancesAmong(cluster, markedTargets(state)));
+  if (marked.length > 0) {
+    const wholeNodes = topFrame(state.ui).view === 'nodes' ? nodesIn(marked) : [];
+    const name =
+      wholeNodes.length > 0
+        ? plural(wholeNodes.length, 'marked node')
+        : plural(marked.length, 'marked instance');
+    return { name, instances: marked, wholeNodes };
+  }
+  const group = selectedGroup(state);
+  if (group === undefined) return scopeOf(state, selectedSubject(state));
+  const wholeNodes = group.nodes.map(({ name }) => name);
+  const instances = [...cluster.instances.values()].filter(({ node }) => wholeNodes.includes(node));
+  const subject = group.isRest ? undefined : nodeRowId(wholeNodes[0] ?? '');
+  return { name: plural(wholeNodes.length, 'node'), subject, instances, wholeNodes };
+});

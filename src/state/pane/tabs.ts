@@ -1,0 +1,87 @@
+/** Decides which tabs the pane has, and which one is open. A tab without content is not offered. Pure. */
+
+import type { NodeName } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
+import { hasProcesses, isUp } from '../../model/unit.ts';
+import { oncePerState } from '../derived.ts';
+import { withTop } from '../outcome.ts';
+import type { AppState, Figures, PaneTab, ResourceId } from '../state.ts';
+import { topFrame } from '../state.ts';
+import { nodeRowId, nodesOfOpenPage } from '../subjects.ts';
+import { drawnSamples } from '../trends.ts';
+import { unitVersionsOf } from '../versions.ts';
+import { logOwnersIn } from './log.ts';
+import type { PaneScope } from './scope.ts';
+import { nodesIn, paneScopeOf } from './scope.ts';
+import { hasErrors, requestRows } from './tables.ts';
+
+/** The maximum number of nodes whose processes are read. */
+export const PROCESS_NODES_MAX = 10;
+
+/** The samples of a single node, or else of the scope's services on all their nodes. */
+export const trendIdsOf = ({ instances, wholeNodes }: PaneScope): readonly ResourceId[] =>
+  wholeNodes.length === 1
+    ? wholeNodes.map(nodeRowId)
+    : [...new Set(instances.map(({ service }) => `service:${service}`))];
+
+const hasGraphs = (state: AppState, scope: PaneScope): boolean => {
+  const ids = trendIdsOf(scope);
+  const isMeasured = (figures: Figures = {}): boolean =>
+    (figures.cpu ?? figures.memory ?? figures.requests ?? figures.latency) !== undefined;
+  return (drawnSamples(state) ?? []).some((sample) => ids.some((id) => isMeasured(sample?.get(id))));
+};
+
+const processNodes = (state: AppState, { instances, wholeNodes }: PaneScope): readonly NodeName[] => {
+  const nodes =
+    wholeNodes.length > 0 ? wholeNodes : nodesIn(instances.filter(({ unit }) => unit && hasProcesses(unit)));
+  return state.mode.source === 'past' ? [] : nodes.filter((node) => isLinkUp(state, node));
+};
+
+const hasVersions = (state: AppState, { instances, wholeNodes }: PaneScope): boolean =>
+  wholeNodes.some((node) => state.versions?.get(node)) ||
+  instances.some((one) => unitVersionsOf(state, one).some((unit) => unit.package || unit.changed.length > 0));
+
+/** The tabs in their order, each with the test for its content. */
+const TABS: readonly (readonly [PaneTab, (state: AppState, scope: PaneScope) => boolean])[] = [
+  ['log', (state, scope) => logOwnersIn(state, scope).length > 0],
+  ['requests', (state, scope) => requestRows(state, scope).length > 0],
+  ['errors', hasErrors],
+  ['checks', (_, { instances }) => instances.some(({ checks }) => checks.length > 0)],
+  ['processes', (state, scope) => processNodes(state, scope).length > 0],
+  ['graphs', hasGraphs],
+  ['versions', hasVersions],
+];
+
+/** The top of the row's page is a tab for a node, a boot step or a problem. The log explains a stopped unit better. */
+export const paneTabsOf = oncePerState((state): readonly PaneTab[] => {
+  const scope = paneScopeOf(state);
+  const tabs = TABS.flatMap(([tab, hasContent]) => (hasContent(state, scope) ? tab : []));
+  if (scope.subject === undefined) return tabs;
+  if (scope.wholeNodes.length > 0 || (tabs[0] ?? 'processes') === 'processes') return ['details', ...tabs];
+  if (scope.instances[0]?.verdict === 'ok') return tabs;
+  const isExplainedByLog =
+    tabs[0] === 'log' &&
+    (scope.instances.length === 0 || scope.instances.some(({ unit }) => unit && !isUp(unit)));
+  return isExplainedByLog ? [...tabs, 'details'] : ['details', ...tabs];
+});
+
+/** Reading processes costs the nodes time, so that tab opens only if the operator chooses it. */
+export const openTabOf = (state: AppState): PaneTab | undefined => {
+  const tabs = paneTabsOf(state);
+  return tabs.find((tab) => tab === topFrame(state.ui).tab) ?? tabs.find((tab) => tab !== 'processes');
+};
+
+/** Opens the next tab, and after the last one the first. */
+export const openNextTab = (state: AppState): AppState => {
+  const tabs = paneTabsOf(state);
+  return withTop(state, { tab: tabs[tabs.indexOf(openTabOf(state) ?? 'log') + 1] ?? tabs[0] });
+};
+
+/** The nodes whose processes the open page or the pane lists. */
+export const nodesWithVisibleProcesses = (state: AppState): readonly NodeName[] => {
+  const isInPane = topFrame(state.ui).tab === 'processes';
+  return (isInPane ? processNodes(state, paneScopeOf(state)) : nodesOfOpenPage(state)).slice(
+    0,
+    PROCESS_NODES_MAX,
+  );
+};

@@ -1,0 +1,16 @@
+/** Names the role of an instance in the terms of its kind of group. Pure. */
+
+import { isAsync } from '../diagnose/health/quorum.ts';
+import type { InstanceState } from '../model/cluster.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import type { Topology } from '../model/topology-schema.ts';
+
+/** A member of a Raft group is its "leader" or a "follower". A replicated database has a "primary" and a "standby". */
+export const roleText = (
+  topology: Topology,
+  { service, raft, fixedRole }: InstanceState,
+): string | undefined => {
+  const spec = serviceByName(topology, service);
+  if (raft === undefined || !(fixedRole || (spec && isAsync(spec)))) return raft;
+  return raft === 'leader' ? 'primary' : 'standby';
+};

@@ -1,0 +1,64 @@
+/** Looks up the versions of services, and which services and nodes wait for a restart or a reboot. Pure. */
+
+import type { InstanceState } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { plural } from '../model/text/durations.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import { unitsOf } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
+import { isUp } from '../model/unit.ts';
+import type { UnitVersion } from '../model/versions.ts';
+import { upstreamVersion } from '../model/versions.ts';
+import type { AppState } from './state.ts';
+import { shown } from './state.ts';
+
+export const NEEDS_RESTART = 'needs a restart';
+export const NEEDS_REBOOT = 'needs a reboot';
+
+/** The versions of the instance's units. A unit that was restarted since the reading has no pending change. */
+export const unitVersionsOf = (state: AppState, { service, node }: InstanceState): readonly UnitVersion[] => {
+  const read = state.versions?.get(node)?.units;
+  const spec = read && serviceByName(state.topology, service);
+  if (!read || !spec) return [];
+  return unitsOf(spec, shown(state).facts.units.get(node)).flatMap((unit) => {
+    const version = read.find((one) => one.unit === unit.unit);
+    if (version === undefined) return [];
+    return version.invocation === unit.invocation && isUp(unit) ? version : { ...version, changed: [] };
+  });
+};
+
+export const needsRestart = (state: AppState, instance: InstanceState): boolean =>
+  unitVersionsOf(state, instance).some(({ changed }) => changed.length > 0);
+
+/** Why the node needs a reboot; undefined if nothing shows that, or if it has booted since the reading. */
+export const rebootReasonOf = (state: AppState, node: NodeName): string | undefined => {
+  const { bootId, rebootReason } = state.versions?.get(node) ?? {};
+  return bootId === shown(state).facts.units.get(node)?.bootId ? rebootReason : undefined;
+};
+
+/** A unit may run a program such as podman or gunicorn, whose version is not that of the service. */
+const isNamedAfter = (packageName: string, unit: UnitName): boolean => {
+  const stemOf = (name: string): string => /^[a-z]*/iu.exec(name)?.[0] || name;
+  return unit.includes(stemOf(packageName)) || packageName.includes(stemOf(unit));
+};
+
+/** The installed version of these instances: "1.22.1", or "mixed" if they differ. Empty if none is known. */
+export const versionText = (state: AppState, instances: readonly InstanceState[]): string => {
+  const [version = '', other] = new Set(
+    instances
+      .flatMap((instance) => unitVersionsOf(state, instance).slice(0, 1))
+      .flatMap((one) => (one.package && isNamedAfter(one.package.name, one.unit) ? one.package.version : [])),
+  );
+  return other === undefined ? upstreamVersion(version) : 'mixed';
+};
+
+/** Whether the filter asks for what needs a restart or a reboot. */
+export const isFilteringForUpdates = ({ ui }: AppState): boolean =>
+  /needs|restart|reboot/iu.test(ui.filter.text);
+
+/** Warns that such a filter may miss rows: "2 nodes not read". Undefined if it does not. */
+export const unreadVersionsText = (state: AppState): string | undefined => {
+  if (!isFilteringForUpdates(state)) return undefined;
+  const { length } = state.inventory.nodes.filter(({ name }) => !state.versions?.has(name));
+  return length > 0 ? `${plural(length, 'node')} not read` : undefined;
+};

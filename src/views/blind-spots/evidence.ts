@@ -1,0 +1,40 @@
+/** Describes the evidence on which a healthy verdict rests. Pure. */
+
+import { instanceTraffic, trafficText } from '../../diagnose/signals/requests.ts';
+import { formatClock, formatDate, formatDateTime, plural } from '../../model/text/durations.ts';
+import type { AppState } from '../../state/state.ts';
+import { shown } from '../../state/state.ts';
+
+const DAY_MS = 86_400_000;
+
+/** "Healthy since 03:00:00. 27 checks pass." */
+export const proofText = (state: AppState): string => {
+  const { cluster, events, nowMs, healthySinceMs } = shown(state);
+  const sinceMs = healthySinceMs ?? nowMs;
+  const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
+  const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
+  const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
+  const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
+  const hasRecovered = events.some(
+    ({ subject, to }) => subject.kind === 'cluster' && to !== 'ok' && to !== 'unknown',
+  );
+  return healthySinceMs === undefined
+    ? proof
+    : `Healthy since ${since}${hasRecovered ? '' : ' or earlier'}. ${proof}`;
+};
+
+/** Says what the access logs show, or that they have shown no request. */
+export const requestsProofText = (state: AppState): string => {
+  const { cluster } = shown(state);
+  const isCounted = instanceTraffic(cluster).length > 0;
+  return trafficText(cluster) ?? (isCounted ? '' : 'No real request has been counted in any access log.');
+};
+
+/** Names the certificate that expires first, among those that the health checks have seen; '' if there is none. */
+export const certificateText = (state: AppState): string => {
+  const [first] = [...shown(state).facts.checks.values()]
+    .flatMap(({ target, lastOk }) => (lastOk?.certificate ? { ...target, ...lastOk.certificate } : []))
+    .toSorted((one, other) => one.notAfterMs - other.notAfterMs);
+  if (first === undefined) return '';
+  return `The next certificate expires on ${formatDate(first.notAfterMs)}: ${first.service} on ${first.node}.`;
+};

@@ -1,0 +1,99 @@
+/** Shows the rate, the errors and the latency of each path, in total and by node. */
+
+import type { Tone } from '../../hooks/screen/theme.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { formatLatency, formatRate, formatShare } from '../../model/text/durations.ts';
+import { measuredFigures } from '../../state/figures.ts';
+import type { PathRow } from '../../state/pane/tables.ts';
+import { requestRows } from '../../state/pane/tables.ts';
+import { drawnSamples, pathTrendId, trendOf } from '../../state/trends.ts';
+import { NOTABLE_ERRORS } from '../figures.tsx';
+import type { Columns } from '../parts/data-table.tsx';
+import { curve, serviceSeries, timeAxisText } from '../sparkline.ts';
+import type { ScopeProps } from './fitted-table.tsx';
+import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';
+
+type Row = PathRow & { readonly isPart?: true };
+
+const NODES_PER_PATH = 5;
+const CURVE_MAX_COLUMNS = 30;
+/** The width of all other columns, at most. */
+const BESIDE_CURVE = 76;
+
+/** Every path gets its total before any gets the rows of its nodes. */
+const fittedRows = (paths: ReturnType<typeof requestRows>, rows: number): readonly Row[] => {
+  let free = rows - paths.length;
+  return paths.flatMap(({ total, byNode }) => {
+    const parts = byNode.length > 1 ? byNode.slice(0, NODES_PER_PATH) : [];
+    free -= parts.length;
+    return [total, ...(free >= 0 ? parts : []).map((row): Row => ({ ...row, isPart: true }))];
+  });
+};
+
+const tone = ({ isPart }: Row): Tone => (isPart ? 'faint' : 'plain');
+
+export const RequestsTable = ({ scope }: ScopeProps) => {
+  const state = useAppState();
+  const theme = useTheme();
+  const viewport = useViewport();
+  const samples = drawnSamples(state);
+  const curveColumns = Math.min(
+    CURVE_MAX_COLUMNS,
+    viewport.columns - BESIDE_CURVE - (serviceColumn(scope) ? 18 : 0),
+  );
+  const curveOf = ({ service, path }: Row): string =>
+    curve(
+      serviceSeries(trendOf(samples, [pathTrendId(service, path)]), 'requests'),
+      { columns: curveColumns, rows: 1 },
+      theme,
+    );
+  // The samples are those of all nodes together.
+  const hasCurves =
+    samples !== undefined &&
+    curveColumns >= 20 &&
+    ['service', 'level'].includes(refOf(scope.subject)?.kind ?? '');
+  const figure = { width: 6, align: 'right', tone } as const;
+  const columns: Columns<Row> = [
+    serviceColumn(scope),
+    {
+      title: 'PATH',
+      width: 'fit',
+      maxWidth: 22,
+      cell: ({ path, isPart }) => (isPart ? '' : path || 'other paths'),
+    },
+    { ...NODES_COLUMN, tone },
+    {
+      ...figure,
+      title: 'REQ/S',
+      cell: ({ requests = 0 }) => (requests < 0.05 ? '<0.1' : formatRate(requests)),
+    },
+    {
+      ...figure,
+      title: 'ERRORS',
+      tone: (row) => ((row.errors ?? 0) >= NOTABLE_ERRORS ? 'down' : tone(row)),
+      cell: ({ errors = 0 }) => formatShare(errors),
+    },
+    { ...figure, title: '4XX', width: 5, cell: ({ rejected }) => formatShare(rejected) },
+    measuredFigures(state).has('p95') && {
+      ...figure,
+      title: 'P95',
+      cell: ({ p95 }) => (p95 === undefined ? '' : formatLatency(p95)),
+    },
+    hasCurves && {
+      title: `REQ/S, ${timeAxisText(samples.length).toUpperCase()}`,
+      tone: 'ok',
+      cell: (row) => (row.isPart ? '' : curveOf(row)),
+    },
+  ];
+  const items = fittedRows(requestRows(state, scope), viewport.rows - 2);
+  return (
+    <FittedTable
+      columns={columns}
+      items={items}
+      caption="The last 30 s, without health checks. A total has the P95 of its worst node."
+    />
+  );
+};

@@ -1,0 +1,55 @@
+/** Tests how pending restarts and reboots are shown, filtered and marked. */
+
+import { expect, it } from 'vitest';
+import { unitIn } from '../../../src/model/unit.ts';
+import type { NodeVersions, UnitVersion } from '../../../src/model/versions.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+
+/** A healthy cluster in which FiberLB and the kernel were upgraded on node02. `outdated` describes an earlier run. */
+const afterUpgrade = (outdated: { bootId?: string; invocation?: string } = {}) => {
+  const store = sampleStore('healthy');
+  const versions = [...store.getState().facts.units].map(([node, snapshot]): [string, NodeVersions] => {
+    const isUpgraded = node === 'node02';
+    const unit: UnitVersion = {
+      unit: 'fiberlb.service',
+      invocation: outdated.invocation ?? unitIn(snapshot, 'fiberlb.service')?.invocation,
+      package: { name: 'fiberlb', version: isUpgraded ? '2:1.4.1-3' : '2:1.4.0-1' },
+      changed: isUpgraded ? [{ path: '/usr/bin/fiberlb', role: 'program' }] : [],
+      isPartial: false,
+    };
+    const rebootReason = isUpgraded ? '/run/reboot-required exists' : undefined;
+    return [
+      node,
+      { bootId: outdated.bootId ?? snapshot.bootId, kernel: '6.1.0', rebootReason, units: [unit] },
+    ];
+  });
+  store.dispatch({ kind: 'loaded', data: { versions: new Map(versions) } });
+  return { store, screen: mount(store, 140, 40) };
+};
+
+it('finds and marks only the instances that need a restart', () => {
+  const { store, screen } = afterUpgrade();
+  expect(screen.text()).toMatch(/fiberlb +● needs a restart .* mixed/u);
+  expect(screen.press('/', ...'restart', '\r', ' ')).toMatch(/node02 +● ok +needs a restart .* 1\.4\.1/u);
+  expect([...store.getState().ui.marks]).toEqual(['fiberlb@node02']);
+});
+
+it('names the node that needs a reboot, with the evidence', () => {
+  const { screen } = afterUpgrade();
+  expect(screen.text()).toContain('A reboot is needed on node02.');
+  const text = screen.press('2', '/', ...'reboot', '\r');
+  expect(text).toMatch(/❯node02 .* needs a reboot/u);
+  expect(text).toContain('because /run/reboot-required exists');
+  expect(text).not.toMatch(/^ node01/mu);
+});
+
+it('forgets both as soon as the unit has restarted and the node has booted', () => {
+  expect(afterUpgrade({ bootId: 'earlier', invocation: 'earlier' }).screen.text()).not.toMatch(
+    /needs a|reboot/u,
+  );
+});
+
+it('says that the filter may miss something while nodes are not read', () => {
+  expect(mount(sampleStore('healthy'), 120, 40).press('/', ...'restart')).toContain('3 nodes not read');
+});
