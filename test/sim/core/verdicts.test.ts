@@ -14,7 +14,7 @@ import { instanceId } from '../../../src/model/inventory.ts';
 import { assessmentOf, causeOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
-import { isCrashing, isUp } from '../../../src/model/unit.ts';
+import { BOOT_MAX_MS, isCrashing, isUp } from '../../../src/model/unit.ts';
 import { nextProblem, treeRows } from '../../../src/state/tree/rows.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
@@ -110,16 +110,19 @@ describe('an instance at start-up', () => {
   test('is starting only while its unit starts or has just started, within the time limit', () => {
     let young = 0;
     always((state, world) => {
-      for (const { verdict, unit, node, service } of state.instances.values()) {
+      for (const { verdict, reason, unit, node, service } of state.instances.values()) {
         if (verdict !== 'starting') continue;
         if (joiningServices(world.topology, world.facts.units.get(node), world.nowMs).includes(service))
           continue;
         if (unit?.active === 'activating' || unit?.active === 'inactive') continue;
+        // A step of the first boot may stop a unit until it is done.
+        if (unit?.active === 'deactivating' && reason?.kind === 'awaits-boot') continue;
         if (unit === undefined || !isUp(unit)) throw new Error(`starting, but ${unit?.active}`);
         expect(unit.restarts ?? 0).toBeLessThan(2);
         // No snapshot is older than the first round, which was at 1,002,000 ms on every node's clock.
         const beganMs = unit.inactiveExitMs ?? unit.activeEnterMs ?? 0;
-        const limitMs = 2 * (world.topology.services.find(({ name }) => name === service)?.startMs ?? 0);
+        const startMs = world.topology.services.find(({ name }) => name === service)?.startMs ?? 0;
+        const limitMs = reason?.kind === 'awaits-boot' ? BOOT_MAX_MS : 2 * startMs;
         const isJustUp = (unit.activeEnterMs ?? 0) > 1_002_000;
         if (!isJustUp) expect(1_002_000 - beganMs, node).toBeLessThanOrEqual(limitMs);
         young += 1;

@@ -11,7 +11,7 @@ import { fixActions, planRequest } from '../../../src/act/rollout/fix.ts';
 import { createRollouts } from '../../../src/act/rollout/run.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Action, Plan } from '../../../src/model/action.ts';
-import { actionName } from '../../../src/model/actions/action-name.ts';
+import { actionName, targetName } from '../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../src/model/lookup.ts';
 import { isUp } from '../../../src/model/unit.ts';
 import { runCommand } from '../../../src/state/keys/run-command.ts';
@@ -255,8 +255,12 @@ it('the guard accepts the first action of any broken cluster, and the keys ask f
       expect(steps[0]?.lastResort).toBe(false);
       if (lastResort) return void expect(fixActions(cluster)).not.toContain(action);
       const whole = planRequest({ verb: 'fix', cluster, sudo: true });
+      const [first = action] = above.length > 0 ? fixActions(cluster) : [];
+      // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
+      const leftOut = whole.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
+      if (leftOut?.why.endsWith('it is a job that has not finished')) return;
       expect(whole.refusals).toEqual([]);
-      expect(whole.steps[0]?.plan).toMatchObject(above.length > 0 ? (fixActions(cluster)[0] ?? {}) : action);
+      expect(whole.steps[0]?.plan).toMatchObject(first);
     },
   );
   fc.assert(property, { numRuns: cases(150, 10) });
