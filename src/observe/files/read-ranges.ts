@@ -132,7 +132,7 @@ const parseCounts = (line: string, formats: readonly LogFormat[]) => {
     path,
     count: Number(count),
     meanMs,
-    histogram: [...buckets.matchAll(/(\d+):(\d+)/gu)].map(([, ms, times]) => ({
+    histogram: [...buckets.matchAll(/(\d{1,20}):(\d{1,20})/gu)].map(([, ms, times]) => ({
       ms: Number(ms),
       share: Number(times) / (Number(count) || 1),
     })),
