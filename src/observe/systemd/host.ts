@@ -169,7 +169,8 @@ export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
  * Matches a line of `df` about a local disk, with the columns of `--output` or with those of POSIX. Remote file
  * systems, such as `nas:/srv` and `//nas/srv`, are taken from the list of mounts instead.
  */
-const DISK = /^(?!\S*:|\/\/)\S+ +(\d+) +(?:(\d+) +(\d+) +\d+%|(\d+) +(\d+|-) +(\d+|-)(?: +(\d+))?) +(\/.*)$/u;
+const DISK =
+  /^(?!\S*:|\/\/)\S+ +(?<size>\d+) +(?:(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%|(?<avail>\d+) +(?<ownInodes>\d+|-) +(?<ownFree>\d+|-)(?: +(?<used>\d+))?) +(?<target>\/.*)$/u;
 
 /**
  * `df` lists most file systems once, so their other mount points come from `mounts`. Only some of those may be
@@ -183,13 +184,13 @@ const fileSystemsIn = (
   const seen = new Set<string>();
   const inodesAt = new Map(
     inodeLines.flatMap((line) => {
-      const [, all, free, , , , target] = DISK.exec(line) ?? [];
+      const { size: all, posixAvail: free, target } = DISK.exec(line)?.groups ?? {};
       return target === undefined ? [] : [[target, { all, free }] as const];
     }),
   );
   return lines.flatMap((line): FileSystem[] => {
-    const [, size, plainUsed, plainAvail, avail = plainAvail, ownInodes, ownFree, used = plainUsed, target] =
-      DISK.exec(line) ?? [];
+    const { posixUsed, posixAvail, ...columns } = DISK.exec(line)?.groups ?? {};
+    const { size, avail = posixAvail, used = posixUsed, ownInodes, ownFree, target } = columns;
     if (target === undefined || Number(size) === 0) return [];
     const { all: inodes = ownInodes, free: freeInodes = ownFree } = inodesAt.get(target) ?? {};
     const listedPath = sanitiseLine(target, PATH_CHARS);

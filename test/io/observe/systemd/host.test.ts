@@ -134,7 +134,9 @@ describe("what a node's own system reports", () => {
       ],
       [],
     );
-    expect(fileSystems).toEqual([{ mounts: ['/srv/of test'], sizeKib: 186_299, freeKib: 44, freeInodes: 0 }]);
+    expect(fileSystems).toEqual([
+      { mounts: ['/srv/of test'], sizeKib: 186_299, usedKib: 171_919, freeKib: 44, freeInodes: 0 },
+    ]);
     expect(usedUpDisks({ atMs: 7, fileSystems })).toMatchObject([{ kind: 'full' }]);
   });
 

@@ -108,6 +108,6 @@ it('finds a service that runs an older build, and a generation that needs a rebo
   const session = await shopDesk().open(200, 90);
   await session.until(/A reboot is needed on node02/u);
   await session.press('2', 'enter', 'G');
-  await session.until(/cart +node02 +cart +1\.2 +needs a restart: \S+ and 1 more changed/u);
+  await session.until(/cart +node02 +cart +1\.2 +needs a restart: \S+-cart-1\.2\/bin\/cart /u);
   await session.until(/shop +node02 +shop +1\.0 +none/u);
 });
