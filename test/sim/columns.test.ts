@@ -1,10 +1,9 @@
 /** Tests that the columns of every view depend only on the terminal's size, and that their cells stay apart. */
 
 import { expect, it } from 'vitest';
+import { expectNoLostColumn, headingsOf, WIDTHS } from '../helpers/columns.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { openSimulated, type Screen } from './harness/simulated.ts';
-
-const WIDTHS = Array.from({ length: 121 }, (_, at) => 80 + at);
 
 /** Each view or tab with a table: the keys that open it, and a pattern for its row of headings. */
 const TABLES = [
@@ -13,24 +12,18 @@ const TABLES = [
   ['the units', ['3'], /^ +UNIT /u],
   ['the events', ['4'], /^ TIME /u],
   ['the boot', ['5'], /^[ │]+chainfire[ │]+join/u],
+  ['versions', ['2'], /^ SERVICE +NODES +PACKAGE/u],
   ['requests', [':', 'fiberlb', 'enter'], /^ PATH /u],
   ['checks', [':', 'fiberlb', 'enter'], /^ NODE +CHECK/u],
   ['processes', [':', 'fiberlb', 'enter'], /^ NODE +PID/u],
 ] as const;
-
-/** A figure, a mark or a curve that directly follows another cell, or that another cell directly follows. */
-const TOUCHING = /(?:%|[KMG]iB)[\w■⣀-⣿●✖◐⊘]|[\w…][●✖◐⊘■⣀-⣿]|[●✖◐⊘■⣀-⣿][\w<]|…\w|[a-z][\d.]+ (?:%|MiB)/u;
-/** The first half of a unit's name that is clipped in the middle. */
-const CLIPPED_UNIT = /^[ ❯]\S [\w-]+…/u;
-/** The nodes view replaces the heading SERVICES by the names of the services. A graph's time axis grows. */
-const HEADING = /\b(?!SERVICES\b)[A-Z][A-Z/\d]+\b/gu;
 
 /** The headings at each width. Fails if any cells of the table touch. */
 const headingsByWidth = async (
   screen: Screen,
   headingRow: RegExp,
 ): Promise<readonly (readonly string[])[]> => {
-  const all: string[][] = [];
+  const all: (readonly string[])[] = [];
   for (const width of WIDTHS) {
     await screen.resize(width, 34);
     const lines = screen.text().split('\n');
@@ -42,12 +35,7 @@ const headingsByWidth = async (
     expect(top, screen.text()).toBeGreaterThan(0);
     // From 180 columns on, a second tab stands to the right of the pane.
     const own = table.map((line) => (top > 12 && width >= 180 ? line.slice(0, width - 71) : line));
-    expect(
-      own.filter((line) => TOUCHING.test(line.replace(CLIPPED_UNIT, ''))),
-      `at ${width} columns`,
-    ).toEqual([]);
-    // The headings of the boot are the names of its steps.
-    all.push(own[0]?.match(HEADING) ?? own[0]?.match(/\w+/gu) ?? []);
+    all.push(headingsOf(own, width));
   }
   return all;
 };
@@ -64,10 +52,7 @@ it.each(TABLES)(
     await screen.until(new RegExp(headingRow, 'mu'));
     const healthy = await headingsByWidth(screen, headingRow);
     expect(screen.text()).toMatch(HEALTHY);
-    for (const [at, headings] of healthy.entries())
-      expect(headings, `at ${WIDTHS[at]} columns`).toEqual(
-        expect.arrayContaining([...(healthy[at - 1] ?? [])]),
-      );
+    expectNoLostColumn(healthy);
 
     for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
     await screen.until('lost its quorum');
@@ -76,17 +61,22 @@ it.each(TABLES)(
   },
 );
 
+it('keeps the cells of the impact apart while every capability works', async () => {
+  const { screen } = await openSimulated();
+  await screen.press(':', 'impact', 'enter');
+  expectNoLostColumn(await headingsByWidth(screen, /^ ● Cluster operations +works/u));
+});
+
+// These tables have headings only in an outage.
 it.each([
+  ['the impact', [':', 'impact', 'enter'], undefined, /^ +CAPABILITY /u],
   ['the next steps', [':', 'next steps', 'enter'], undefined, /^ +STEP /u],
-  ['the impact', [':', 'impact', 'enter'], undefined, /^ +[A-Z]{4,} .* [A-Z]{3,}/u],
   ['the errors', ['1'], 'errors', /^ COUNT /u],
-  ['the versions', ['2'], 'versions', /^ SERVICE +NODES +PACKAGE/u],
 ] as const)('keeps the columns of %s in an outage as the width grows', async (_, keys, tab, headingRow) => {
   const { screen, clock } = await openSimulated({ scenario: 'quorum-loss' });
   await clock.advance(30_000);
   await screen.press(...keys);
   for (let turn = 0; tab && !screen.text().includes(`[${tab}]`) && turn < 8; turn++)
     await screen.press('tab');
-  const all = await headingsByWidth(screen, headingRow);
-  expect(all.filter((headings, at) => all[at - 1]?.some((one) => !headings.includes(one)))).toEqual([]);
+  expectNoLostColumn(await headingsByWidth(screen, headingRow));
 });

@@ -94,6 +94,8 @@ it('blames a generation for the next boot only when that boot has come', async (
 it('finds a service that runs an older build, and a generation that needs a reboot', async () => {
   await declare('cart', '1.1', 'sleep infinity; exit');
   await rebuild('switch');
+  // The times of files are read in whole seconds, so the change must fall into a later second than the start.
+  await sh(NODE, 'start=$(date +%s); until [ "$(date +%s)" -gt $((start + 1)) ]; do :; done');
   // This is the state in which `restartIfChanged = false` leaves a unit.
   const next = `/nix/store/${'a'.repeat(32)}-cart-1.2/bin/cart`;
   const folder = '/run/systemd/system/cart.service.d';
@@ -108,6 +110,6 @@ it('finds a service that runs an older build, and a generation that needs a rebo
   const session = await shopDesk().open(200, 90);
   await session.until(/A reboot is needed on node02/u);
   await session.press('2', 'enter', 'G');
-  await session.until(/cart +node02 +cart +1\.2 +needs a restart: \S+-cart-1\.2\/bin\/cart /u);
+  await session.until(/cart +node02 +cart +1\.2 +needs a restart: \S+ and 1 more changed/u);
   await session.until(/shop +node02 +shop +1\.0 +none/u);
 });
