@@ -88,10 +88,18 @@ const costOf = (
   ];
 };
 
+/** The causes that may be only the effect of a lost node. The loss is certain, so it makes the better headline. */
+const suspectedEffects = (findings: readonly Finding[]): ReadonlySet<FindingId> => {
+  const lostNodes = findings.flatMap(({ id, priority }) => (priority === 'node-lost' ? id : []));
+  return new Set(
+    findings.flatMap(({ id, suspects }) => (suspects?.some((one) => lostNodes.includes(one)) ? id : [])),
+  );
+};
+
 /** The numbers by which a finding is sorted; smaller comes first. */
 const sortKey = (
   finding: Finding,
-  urgent: ReadonlySet<FindingId>,
+  { urgent, secondary }: Record<'urgent' | 'secondary', ReadonlySet<FindingId>>,
   cluster: ClusterHealth,
 ): readonly number[] => {
   const { topology } = cluster;
@@ -107,6 +115,7 @@ const sortKey = (
     Number(causes.length > 0 && causes.every((cause) => isLoneJob(cause, cluster))),
     // A fault that hides all others comes first, and then one that may lose data for good.
     Math.min(priority, indexOf('quorum-lost')),
+    Number(finding.priority !== 'quorum-lost' && causes.some(({ id }) => secondary.has(id))),
     -Number(causes.some((cause) => urgent.has(cause.id) || detectorOf(cause).delaysCallers)),
     ...costOf(causes, cluster).map((count) => -count),
     priority,
@@ -123,5 +132,8 @@ export const rank = (findings: readonly Finding[], cluster: ClusterHealth): read
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
-  return sortByScores(findings, (finding) => sortKey(finding, urgent, cluster).map((part) => -part));
+  const secondary = suspectedEffects(findings);
+  return sortByScores(findings, (finding) =>
+    sortKey(finding, { urgent, secondary }, cluster).map((part) => -part),
+  );
 };

@@ -10,7 +10,14 @@ import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding, Grade } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { explainedBy, instancesAmong, leadingCause, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import {
+  explainedBy,
+  instancesAmong,
+  isOutOfReach,
+  leadingCause,
+  membersOf,
+  oncePerCluster,
+} from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
@@ -59,7 +66,8 @@ const INFORMATIVE_STATUS = /\w: \d|fail|error|wait|recover|loading/iu;
 /** systemd's `StatusText` of the first running unit that has the fault or suffers from it. */
 const statusTextOf = (cause: Finding, cluster: Cluster): string | undefined => {
   const found = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)].find(
-    ({ unit }) => isUp(unit) && INFORMATIVE_STATUS.test(unit?.statusText ?? ''),
+    ({ unit, node }) =>
+      !isOutOfReach(cluster, node) && isUp(unit) && INFORMATIVE_STATUS.test(unit?.statusText ?? ''),
   );
   return found && `${found.service} on ${found.node}: ${found.unit?.statusText}`;
 };

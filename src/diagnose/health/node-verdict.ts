@@ -27,6 +27,7 @@ import {
   answering,
   hasSilence,
   isReachable,
+  isResponding,
   isSshSilent,
   isUndecided,
   type Responses,
@@ -72,7 +73,9 @@ export const contextJudge = (
     const host = facts.hosts.get(name);
     const link = facts.links.get(name);
     const { power, refusingSinceMs } = powerOf(checks, snapshot, link, options, nowMs, before);
-    const isSilentOverSsh = checks.length === 0 && hasReachedAnyNode && isSshSilent(link);
+    // Discovery may replace the checks of a lost node. The new ones have not failed yet, but that is no sign of life.
+    const isStillLost = before?.reachable === false && !checks.some(isResponding);
+    const isSilentOverSsh = (checks.length === 0 || isStillLost) && hasReachedAnyNode && isSshSilent(link);
     const responds = !isSilentOverSsh && isReachable(probed, snapshot, options, nowMs);
     const isAwaited = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
     const isUnread = isAwaited || topology.unreadNodes?.includes(name) === true;

@@ -120,6 +120,10 @@ const returnedAtMs = (history: CheckFacts['history'], respondedAt: number): numb
   return (silent < 0 ? undefined : history[silent + 1]?.atMs) ?? Number.NEGATIVE_INFINITY;
 };
 
+/** True if the check's last poll got a response, even a refusal. */
+export const isResponding = ({ last }: CheckFacts): boolean =>
+  last !== undefined && (last.ok || !isUnreachable(last.failure.kind));
+
 /** True when some check got no response at its last poll; usually false. */
 export const hasSilence = (checks: readonly CheckFacts[]): boolean =>
   checks.some(({ last }) => last?.ok === false && isUnreachable(last.failure.kind));

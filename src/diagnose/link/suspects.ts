@@ -5,9 +5,10 @@
 
 import type { ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { detectorOf } from '../detectors/list.ts';
+import { hasHangingPages } from '../health/front-checks.ts';
 import { dependencyPaths } from '../signals/dependencies.ts';
 import { isTooEarly } from './relations.ts';
 
@@ -46,7 +47,10 @@ const maySuspect = (fault: Finding, effect: Finding, cluster: ClusterHealth): bo
     effect.role === 'cause' && fault.isUnexplained === true && isRelated(effect, fault, cluster);
   const isOpen =
     effect.isUnexplained === true && !isPortClosed(effect) && !isTooEarly(fault, effect.sinceMs, cluster);
-  return isOpen && isFailure && !isMutual && isRelated(fault, effect, cluster);
+  // A page that hangs is waiting for something, and not every dependency is known.
+  const mayAwaitNode =
+    fault.priority === 'node-lost' && instancesAmong(cluster, effect.subjects).some(hasHangingPages);
+  return isOpen && isFailure && !isMutual && (mayAwaitNode || isRelated(fault, effect, cluster));
 };
 
 /** Adds the ids of its suspects among `causes` to a finding, the definite faults first. */

@@ -181,7 +181,9 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
         {(link.state === 'connecting' || link.state === 'failed') && <LinkTrouble link={link} />}
         <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
         <Field label="systemd">
-          {[snapshot?.systemdVersion, snapshot?.systemState].filter(Boolean).join(', ')}
+          {[snapshot?.systemdVersion, link.state === 'up' && snapshot?.systemState]
+            .filter(Boolean)
+            .join(', ')}
         </Field>
         <FeedFields node={node} />
       </Section>
