@@ -188,15 +188,15 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
         <FeedFields node={node} />
       </Section>
       <HostSection node={name} />
+      <Section title="Services">
+        <InstanceList instances={instances} namedBy="service" />
+      </Section>
       <TableSections />
       {charts.length > 0 && (
         <Section title={`Usage, ${timeAxisText(charts[0]?.values.length ?? 0)}`}>
           <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}
-      <Section title="Services">
-        <InstanceList instances={instances} namedBy="service" />
-      </Section>
       <Background>
         <BootOrderSection node={name} />
       </Background>
