@@ -1,36 +1,35 @@
-/** Finds the two builds that are compared, and runs their consoles. */
+/** Finds the builds that are measured, and runs their consoles. */
 import { existsSync, mkdirSync, mkdtempSync, renameSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
+import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
 import { type LaunchOptions, launch, type ProcessSession, repository } from '../test/e2e/driver.ts';
 import { healthyPattern } from '../test/helpers/screen-text.ts';
 
 export type Command = readonly [string, ...string[]];
-
-/** A value for this checkout, and one for the baseline. */
-export type Pair<T> = readonly [T, T];
 
 /**
  * The input of every part of the benchmark. With `--quick`, `windowMs` and `rounds` reduce the durations and the counts
  * of rounds and nodes to a quarter.
  */
 export type Setting = {
-  readonly builds: Pair<Command>;
+  /** This checkout and, with `--against`, the baseline. */
+  readonly builds: readonly Command[];
   readonly windowMs: (seconds: number) => number;
   readonly rounds: (count: number) => number;
 };
 
-/** Runs `run` for this checkout and then for the baseline. */
+/** Like `map`, but each call ends before the next begins. */
 export const inTurn = async <T, R>(
-  [ours, theirs]: Pair<T>,
+  items: readonly T[],
   run: (one: T) => Promise<R>,
-): Promise<Pair<R>> => [await run(ours), await run(theirs)];
-
-export const both = <T, R>([ours, theirs]: Pair<T>, read: (one: T) => R): Pair<R> => [
-  read(ours),
-  read(theirs),
-];
+): Promise<readonly R[]> => {
+  const results: R[] = [];
+  for (const item of items) results.push(await run(item));
+  return results;
+};
 
 /**
  * The command that starts a built checkout, without flags for Node, as an operator would. Throws if it is not built.
@@ -97,3 +96,36 @@ export const ending = async <T>(end: () => unknown, use: () => Promise<T>): Prom
 };
 
 export const healthyOn = (nodes: number): RegExp => healthyPattern({ nodes });
+
+/** The terminal in which every program is measured. */
+export const SIZE = { columns: 120, rows: 40 };
+
+/** A program that watches the demo. `ready` matches its screen once it shows the state of the cluster. */
+export type Program = {
+  readonly command: Command;
+  readonly ready: RegExp;
+  readonly env?: Readonly<Record<string, string>>;
+};
+
+/** The lower bound for the cost of a console; see minimal.mjs. */
+export const minimalProgram = (configFile: string): Program => ({
+  command: [process.execPath, join(import.meta.dirname, 'minimal.mjs'), configFile],
+  ready: /200 in/u,
+  env: { NODE_ENV: 'production' },
+});
+
+/** The header while the second node of the demo is lost. */
+export const LOST_NODE = /node0+2 (?:is unreachable|does not answer)/u;
+
+/** Serves the demo from another process until `use` has finished. In `node-loss`, the node is lost before `use` begins. */
+export const withDemo = async <T>(
+  nodes: number,
+  scenario: 'steady' | 'node-loss',
+  use: (configFile: string) => Promise<T>,
+): Promise<T> => {
+  const { configFile, stop } = await startDemoCluster('--nodes', String(nodes), '--scenario', scenario);
+  return ending(stop, async () => {
+    if (scenario === 'node-loss') await sleep(5000);
+    return use(configFile);
+  });
+};

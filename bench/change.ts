@@ -5,10 +5,9 @@ import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { type Demo, startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import type { Session } from '../test/e2e/driver.ts';
-import { both, ending, inTurn, type Setting, withConsole } from './builds.ts';
+import { ending, inTurn, type Setting, SIZE, withConsole } from './builds.ts';
 import { type Figure, percentile } from './statistics.ts';
 
-const SIZE = { columns: 120, rows: 40 };
 const RUNNING = /▸ k8shost +● ok/;
 const STOPPED = /▸ k8shost .*✖/;
 /** The simulated time that the unit needs to stop, and to start and become healthy. */
@@ -48,6 +47,6 @@ export const measureChange = async ({ builds, rounds }: Setting): Promise<readon
         timeChanges(session, demo, rounds(25)),
       ),
     );
-    return [0.5, 0.95].map((share) => ({ values: both(samples, (one) => percentile(one, share)) }));
+    return [0.5, 0.95].map((share) => ({ values: samples.map((one) => percentile(one, share)) }));
   });
 };

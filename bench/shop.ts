@@ -10,16 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa, execaSync } from 'execa';
 import { healthyPattern } from '../test/helpers/screen-text.ts';
 import { labHome, labScript } from '../test/lab/script.ts';
-import {
-  both,
-  type Command,
-  ending,
-  healthyOn,
-  inTurn,
-  type Pair,
-  type Setting,
-  withConsole,
-} from './builds.ts';
+import { type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
 import { type Figure, mean, median } from './statistics.ts';
 import { sum } from './usage.ts';
 
@@ -115,16 +106,13 @@ export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Fig
     // Fills the compile cache and the page cache.
     await inTurn(builds, (build) => status(shop, build));
     const byHandMs: number[] = [];
-    const all: Pair<number>[] = [];
+    const all: (readonly number[])[] = [];
     const afterHand = async (build: Command): Promise<number> => {
       byHandMs.push(await byHand(shop));
       return status(shop, build);
     };
     while (all.length < rounds(3)) all.push(await inTurn(builds, afterHand));
-    const values = both(
-      [0, 1] as const,
-      (side) => median(all.map((round) => round[side])) / median(byHandMs),
-    );
+    const values = builds.map((_, at) => median(all.flatMap((round) => round[at] ?? [])) / median(byHandMs));
     return [{ values, note: `by hand: ${median(byHandMs).toFixed(0)} ms` }];
   });
 
@@ -169,7 +157,7 @@ const scrape = async ({ beside }: Shop, node: string): Promise<void> => {
 };
 
 /** Each build watches a shop of its own, at the same time, so that other load affects both. */
-export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<readonly Figure[]> => {
+export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promise<readonly Figure[]> => {
   let warning: string | undefined;
   const cost = async (shop: Shop, build: Command) => {
     const env = envOf(shop.newHome());
@@ -192,18 +180,21 @@ export const measureNode = ({ builds, windowMs, rounds }: Setting): Promise<read
     const alone = whole - scraped;
     return { console: watched.whole - alone, exporter: scraped, alone };
   };
-  return withShop('b1', (one) =>
-    withShop('b2', async (other) => {
-      const costs = await Promise.all([cost(one, builds[0]), cost(other, builds[1])]);
-      const exporter = mean(costs.map((each) => each.exporter));
-      return [
-        {
-          values: both(costs, (each) => each.console),
-          beside: { node_exporter: exporter },
-          note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
-        },
-        { values: both(costs, (each) => each.console / exporter), note: warning },
-      ];
-    }),
-  );
+  const bootAndMeasure = (
+    booted: readonly (readonly [Shop, Command])[],
+  ): Promise<Awaited<ReturnType<typeof cost>>[]> => {
+    const build = builds[booted.length];
+    if (build === undefined) return Promise.all(booted.map((pair) => cost(...pair)));
+    return withShop(`b${booted.length + 1}`, (shop) => bootAndMeasure([...booted, [shop, build]]));
+  };
+  const costs = await bootAndMeasure([]);
+  const exporter = mean(costs.map((each) => each.exporter));
+  return [
+    {
+      values: costs.map((each) => each.console),
+      beside: { node_exporter: exporter },
+      note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
+    },
+    { values: costs.map((each) => each.console / exporter), note: warning },
+  ];
 };

@@ -14,11 +14,11 @@ export const mean = (samples: readonly number[]): number =>
 export type Row = { readonly what: string; readonly value: string };
 
 /**
- * One measurement. `values` has the value of this checkout and that of the baseline, and `beside` has the values of
+ * One measurement. `values` has the value of this checkout and that of any baseline, and `beside` has the values of
  * other programs by name.
  */
 export type Figure = {
-  readonly values: readonly [number, number];
+  readonly values: readonly number[];
   readonly beside?: Readonly<Record<string, number>>;
   readonly note?: string;
 };
@@ -35,3 +35,13 @@ export const table = (title: string, rows: readonly Row[]): string =>
     ...rows.map(({ what, value }) => tableLine([what, value])),
     '',
   ].join('\n');
+
+/** Combines the measurements of the minimal program and of each build, which are all in the same order. */
+export const besideMinimal = (
+  minimal: readonly number[],
+  builds: readonly (readonly number[])[],
+): readonly Figure[] =>
+  minimal.map((value, at) => ({
+    values: builds.flatMap((all) => all[at] ?? []),
+    beside: { 'minimal program': value },
+  }));

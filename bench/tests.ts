@@ -1,4 +1,4 @@
-/** Measures the wall time of `npm test` in both checkouts. */
+/** Measures the wall time of `npm test` in each checkout. */
 import { dirname } from 'node:path';
 import { execa } from 'execa';
 import { type Command, inTurn, type Setting } from './builds.ts';

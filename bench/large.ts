@@ -1,0 +1,58 @@
+/** Measures a console that is opened on 200 nodes of the demo, one of which is already lost. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  inTurn,
+  LOST_NODE,
+  minimalProgram,
+  type Program,
+  type Setting,
+  SIZE,
+  withConsole,
+  withDemo,
+} from './builds.ts';
+import { cursorKeys, timeKeys } from './keys.ts';
+import { besideMinimal, type Figure, median, percentile } from './statistics.ts';
+import { cpuOf, memoryOf, sum, treeOf } from './usage.ts';
+
+const PATIENCE_MS = 120_000;
+
+/** Returns the figures of one program, in the order of the rows of `large` in run.ts. */
+const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: Setting) =>
+  withConsole(command, { ...SIZE, env }, async (session, sinceMs) => {
+    const [drawnMs, namedMs] = await Promise.all([
+      session.until(/❯/u, PATIENCE_MS).then(async () => sinceMs() + sum(await timeKeys(session, ['down']))),
+      session.until(ready, PATIENCE_MS).then(sinceMs),
+    ]);
+    await sleep(Math.max(0, windowMs(40) - sinceMs()));
+    const keys = await timeKeys(session, cursorKeys(10 * rounds(30)));
+    const before = cpuOf(session.pid);
+    await sleep(windowMs(20));
+    const percent = ((cpuOf(session.pid) - before) * 100_000) / windowMs(20);
+    await session.until(ready);
+    const childrenMemory = sum(
+      treeOf(session.pid)
+        .slice(1)
+        .map((pid) => memoryOf(pid, 'Pss')),
+    );
+    return [
+      drawnMs / 1000,
+      namedMs / 1000,
+      median(keys),
+      percentile(keys, 0.95),
+      percent,
+      memoryOf(session.pid, 'Rss'),
+      childrenMemory,
+    ];
+  });
+
+/** The programs run one after the other, each on a new demo, because each may need a whole core. */
+export const measureLarge = async (setting: Setting): Promise<readonly Figure[]> => {
+  const measure = (program: (configFile: string) => Program) =>
+    withDemo(setting.rounds(200), 'node-loss', (configFile) => measureProgram(program(configFile), setting));
+  return besideMinimal(
+    await measure((configFile) => ({ ...minimalProgram(configFile), ready: LOST_NODE })),
+    await inTurn(setting.builds, (build) =>
+      measure((configFile) => ({ command: [...build, '--config', configFile], ready: LOST_NODE })),
+    ),
+  );
+};
