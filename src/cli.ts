@@ -5,18 +5,17 @@
 import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import { type ProcessAccess, runArgs } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
+import { limitHeapGrowth } from './lib/heap.ts';
 
 declare const PLASMATOP_VERSION: string;
 
-/**
- * These flags make V8 collect garbage earlier and on one thread, which saves memory with many nodes. V8 reads them
- * at each collection, so they can be set after its start. A command in a pipe keeps the defaults, which are faster.
- */
-const V8_FLAGS = '--heap-growing-percent=60 --no-parallel-scavenge';
-if (process.stdout.isTTY) setFlagsFromString(V8_FLAGS);
+// A command in a pipe keeps the defaults, which are faster.
+if (process.stdout.isTTY) limitHeapGrowth();
+// Nothing here uses the global fetch. Ink's layout engine would read its embedded code with it, which loads a second
+// copy of undici.
+Reflect.deleteProperty(globalThis, 'fetch');
 // This must follow the flags, because Node keeps a cache for each set of them. Its default folder is in /tmp, where
 // another user could leave compiled code for us to run.
 enableCompileCache(join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop'));

@@ -12,13 +12,17 @@ import type { LoadedConfig } from '../config/load.ts';
 import { type MoreUnit, withUnit } from '../config/more-units.ts';
 import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
+import { isSshSilent } from '../diagnose/health/reachability.ts';
 import { stayingNodes } from '../facts/fold-facts.ts';
 import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
 import type { Action } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { isOutOfReach } from '../model/lookup.ts';
 import type { LinkState, Observation } from '../model/observation.ts';
+import { SMALL_CLUSTER } from '../model/topology/check-schedule.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
 import { logOwners } from '../observe/files/finder.ts';
 import { type Network, systemNetwork } from '../observe/network.ts';
@@ -134,6 +138,7 @@ export const createApp = (options: AppOptions): App => {
   };
   const inbox = createInbox({
     clock,
+    isLarge: () => config.inventory.nodes.length > SMALL_CLUSTER,
     deliver: (all) => {
       const observations = judgeNow(all);
       noteFailedChecks(observations);
@@ -141,7 +146,7 @@ export const createApp = (options: AppOptions): App => {
     },
   });
   const onLink = (node: NodeName, link: LinkState): void => {
-    inbox.observe({ kind: 'link', node, link });
+    inbox.observe({ kind: 'link', node, link }, isVainRetry(store.getState().cluster, node, link));
     session.onLink(node, link);
     logs.onLink(node, link);
   };
@@ -299,7 +304,7 @@ export const createApp = (options: AppOptions): App => {
       inbox.start();
       session.start();
       const tick = (): void => {
-        if (canSkipTick(store.getState(), clock.now())) return;
+        if (inbox.isResting() || canSkipTick(store.getState(), clock.now())) return;
         // A delivery of waiting observations also updates the time, so no tick is needed then.
         if (!inbox.flush()) judgeNow([]);
       };
@@ -336,6 +341,12 @@ export const createApp = (options: AppOptions): App => {
     },
   };
 };
+
+/** Whether this is only one more attempt to connect to a node that is known to be lost. */
+const isVainRetry = (cluster: Cluster, node: NodeName, link: LinkState): boolean =>
+  isOutOfReach(cluster, node) &&
+  isSshSilent(cluster.facts.links.get(node)) &&
+  (link.state === 'connecting' || isSshSilent(link));
 
 const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason = false }: Policy): Mode => ({
   readOnly,

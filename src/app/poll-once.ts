@@ -26,8 +26,9 @@ import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { isAboutFault } from '../observe/systemd/collector.ts';
 import { readAuditFacts } from './audit-facts.ts';
+import { taskId } from './collector-tasks.ts';
 import { ownActionsIn } from './own-actions.ts';
-import { pollTasks, taskId } from './polling.ts';
+import { pollTasks } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const AGAIN_MS = 250;

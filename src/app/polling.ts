@@ -4,94 +4,20 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import PQueue from 'p-queue';
 import type { Config } from '../config/types.ts';
-import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
-import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
-import { isUnreachable } from '../diagnose/health/reachability.ts';
-import { type AnswerVerdict, namedFault, readAnswer } from '../facts/answer.ts';
 import { unreadFailure } from '../facts/readable.ts';
-import type { Clock } from '../lib/clock.ts';
-import { COMMAND_INTERVAL_MS, HUNG_PAUSE_MS } from '../model/checks/kinds.ts';
-import type { Cluster } from '../model/cluster.ts';
-import type { Finding } from '../model/finding.ts';
-import type { CheckTarget, NodeName } from '../model/inventory.ts';
-import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
-import { share } from '../model/share.ts';
-import { CALM_INTERVAL_MS, RARE_INTERVAL_MS, scheduleOf } from '../model/topology/check-schedule.ts';
-import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { NodeUnits } from '../model/observation.ts';
+import { CALM_INTERVAL_MS } from '../model/topology/check-schedule.ts';
+import { runsOn } from '../model/topology/graph.ts';
 import { isPattern } from '../model/topology/service-units.ts';
-import { DOOR, type UnitName } from '../model/topology.ts';
 import { isNewBoot, unitIn } from '../model/unit.ts';
-import type { Prober } from '../observe/checks/prober.ts';
-import type { Calm } from '../observe/poll/calm.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
-import type { Poller, PollTask } from '../observe/poll/poller.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
-import {
-  type Collected,
-  type CollectRequest,
-  isAboutFault,
-  type Trigger,
-  type ViewData,
-} from '../observe/systemd/collector.ts';
+import type { PollTask } from '../observe/poll/poller.ts';
 import { runState } from '../observe/systemd/unit-signals.ts';
-
-/** The id of a collector's task. The task of the snapshot has the name `units`. */
-export const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
-
-/** A fault collector that gets no answer is retried this many times, once after each later snapshot. */
-const RETRIES = 3;
-/** The shortest time between two runs of a fault collector that a daemon-reload or `againWhile` repeats. */
-const COLLECTOR_REST_MS = 15_000;
-/** These triggers ask all nodes, so they share a queue. A confirmation asks few nodes, and bypasses it. */
-const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past'];
-const VIEWS_AT_ONCE = 8;
-/** An action requests polls every second. A command check pauses at least this long between its runs. */
-const COMMAND_REST_MS = 2000;
-
-/** A collector on one node, and the requests for its next run. */
-type Job = NodeCollector['collectors'][number] & {
-  readonly id: string;
-  /** The callers of `collect` that wait for the next run. Each gets the `data`. */
-  readonly callers: { readonly trigger: Trigger; readonly request: CollectRequest; data?: ViewData }[];
-  /** A run at `dueMs` or later, which stays pending until it has an answer or no retries are left. */
-  pending?: { readonly trigger: Trigger; readonly dueMs: number; readonly retries: number };
-  lastRunMs: number;
-  /** Whether its last run got an answer. */
-  hasAnswered?: boolean;
-};
-
-/**
- * Runs the collectors of a trigger on one node, and resolves when they have ended. Their observations go to the facts,
- * and other answers to the caller. A node that is not connected gives none. Never rejects.
- */
-export type Collect = (node: NodeName, trigger: Trigger, request?: CollectRequest) => Promise<ViewData>;
-
-export type PollTaskOptions = {
-  readonly config: Config;
-  readonly nodes: readonly NodeCollector[];
-  readonly probe: Prober['probe'];
-  /** The timeout of a snapshot including the login, ms, if no earlier poll has logged in. */
-  readonly loginMs?: number;
-  readonly clock: Clock;
-  /** `isRoutine`: the result can wait for the next tick of the clock. */
-  readonly observe: (observation: Observation, isRoutine?: boolean) => void;
-  /** Takes observations that must be drawn at once. */
-  readonly push?: (observation: Observation) => void;
-  /** Whether an action waits for the next poll, whatever its result. */
-  readonly isAwaited?: () => boolean;
-  /** Absent: every node is asked at full speed. */
-  readonly calm?: Calm;
-  /** The newest judgement. */
-  readonly cluster: () => Cluster;
-  readonly pollNow: Poller['pollNow'];
-  /** Called when an unreachable node has answered a check, so that ssh can be retried at once. */
-  readonly onResponse?: (node: NodeName) => void;
-  /** Called when a node has a new alias, or a new unit that matches a pattern. */
-  readonly onNewUnits?: (node: NodeName) => void;
-};
+import { checkTasks } from './check-tasks.ts';
+import { collectorTasks, taskId } from './collector-tasks.ts';
+import type { PollTaskOptions } from './poll-options.ts';
 
 /**
  * Whether to check the account's rights. A read-only console does not need them, and a sudo that asks for a password
@@ -99,15 +25,6 @@ export type PollTaskOptions = {
  */
 export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>): boolean =>
   ssh.enabled && ssh.checkRights && !readOnly && !(ssh.sudo && ssh.sudoAsks);
-
-/** The interval of a command whose result is confirmed. `hangs`: how often it has hung in a row. */
-const commandPaceMs = (intervalMs: number, last: ProbeResult | undefined, hangs: number): number => {
-  if (last === undefined || last.ok || last.failure.kind === 'not-run') return intervalMs;
-  // The end of a fault must be seen soon, however long the interval is.
-  if (last.failure.kind !== 'hung') return Math.min(intervalMs, COMMAND_INTERVAL_MS);
-  // Each run may leave a process that cannot be killed.
-  return Math.max(intervalMs, last.phases.totalMs + Math.min(COMMAND_REST_MS * 2 ** hangs, HUNG_PAUSE_MS));
-};
 
 /** Whether nothing has changed but the time and the usage of CPU and memory, which need not be drawn at once. */
 const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
@@ -122,242 +39,6 @@ const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
 /** A text that changes when unit files are edited on the node's disk, and when its systemd reloads them. */
 const outdatedUnits = ({ units }: NodeUnits): string =>
   units.flatMap(({ unit, needsReload }) => (needsReload ? [unit] : [])).join(' ');
-
-/** The parts of an answer whose change wakes a calm node. */
-const gistOf = (verdict: AnswerVerdict | undefined) => [
-  verdict?.reason?.kind,
-  verdict?.raft,
-  verdict?.clusterSize,
-];
-
-/** The tasks of the checks, and the functions that run some of them early. */
-const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void) => {
-  const { config, probe, clock, observe, isAwaited, cluster, pollNow, calm } = options;
-  const { topology, inventory, poll } = config;
-  const targets = expectedTargets(topology, inventory);
-  const commands = targets.filter(({ spec }) => spec.kind === 'command');
-  const restsUntilMs = new Map<string, number>();
-  const idsOn = (node: NodeName, isWanted: (target: CheckTarget) => boolean): readonly string[] =>
-    targets.filter((target) => target.node === node && isWanted(target)).map(({ id }) => id);
-
-  /**
-   * Command checks run seldom. When a check begins or ceases to fail, the command checks that may show the cause run at
-   * once: those on its node, and those of its dependencies on other nodes.
-   */
-  const runCommandsFor = ({ id, node, service }: CheckTarget): void => {
-    const localCommands = commands.filter((one) => one.node === node);
-    const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
-    const remoteNeeds = needs.filter((name) => !localCommands.some((one) => one.service === name));
-    const due = [...localCommands, ...commands.filter((one) => remoteNeeds.includes(one.service))];
-    if (due.length > 0) void pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
-  };
-
-  const taskOf = (target: CheckTarget): PollTask => {
-    const { spec } = target;
-    const { intervalMs, fall } = scheduleOf(spec, poll);
-    const isCommand = spec.kind === 'command';
-    let last: ProbeResult | undefined;
-    let lastVerdict: AnswerVerdict | undefined;
-    let wasOk: boolean | undefined;
-    let hangs = 0;
-    let sameInRow = 0;
-    /** Until enough polls agree, a long interval is not used: after the start, and for a command after each change. */
-    let isConfirmed = false;
-
-    const isInTime = ({ phases }: ProbeResult): boolean => phases.totalMs <= (spec.slowMs ?? DEFAULT_SLOW_MS);
-    /** Counts a result. Returns whether it is routine: the check passes as before, in time and with the same answer. */
-    const count = (result: ProbeResult): boolean => {
-      const [needed, verdictBefore] = [result.ok ? 1 : fall, lastVerdict];
-      sameInRow = last?.ok === result.ok ? sameInRow + 1 : 1;
-      isConfirmed = sameInRow >= needed || (isConfirmed && !isCommand);
-      hangs = !result.ok && result.failure.kind === 'hung' ? hangs + 1 : 0;
-      last = result;
-      lastVerdict = result.ok ? share(verdictBefore, readAnswer(spec, result)) : undefined;
-      return verdictBefore !== undefined && lastVerdict === verdictBefore && isInTime(result);
-    };
-    /** Whether a failed check keeps its interval instead of backing off. */
-    const keepsInterval = (result: ProbeResult & { ok: false }): boolean =>
-      // One such result can make a whole service count as down, so it must stay current.
-      target.service === DOOR ||
-      namedFault(readAnswer(spec, result).reason)?.refuses === true ||
-      // During a longer pause, the server would close the existing connection, the only proof that it still works.
-      result.failure.kind === 'only-old' ||
-      // The end of a start must be seen soon.
-      ['starting', 'late'].includes(cluster().instances.get(target.instance)?.verdict ?? '');
-    return {
-      id: target.id,
-      intervalMs,
-      patience: fall,
-      paceMs: () => {
-        if (!isConfirmed || (spec.isSecondary && !calm?.isCalm(target.node)))
-          return Math.min(intervalMs, poll.intervalMs);
-        return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;
-      },
-      run: async (signal) => {
-        if (isCommand) restsUntilMs.set(target.id, Number.POSITIVE_INFINITY);
-        const result = await probe(target, signal);
-        if (isCommand) restsUntilMs.set(target.id, clock.monotonic() + COMMAND_REST_MS);
-        if (signal.aborted) return false;
-        const gistBefore = gistOf(lastVerdict);
-        const isRoutine = count(result);
-        observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
-        if (!isInTime(result)) calm?.wake(target.node);
-        // The other members are woken too, so that the old and the new leader do not appear together.
-        if (!isRoutine && (!result.ok || !isDeepStrictEqual(gistBefore, gistOf(lastVerdict))))
-          for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
-        if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
-        if (result.ok || result.failure.kind !== 'unasked') {
-          if (wasOk === !result.ok) runCommandsFor(target);
-          wasOk = result.ok;
-        }
-        return result.ok || keepsInterval(result);
-      },
-    };
-  };
-
-  return {
-    all: targets.map(taskOf),
-    checkCount: targets.length,
-    mainChecksOn: (node: NodeName) =>
-      idsOn(node, ({ spec }) => spec.intervalMs === undefined && spec.kind !== 'tcp'),
-    secondaryChecksOn: (node: NodeName) => idsOn(node, ({ spec }) => spec.isSecondary === true),
-    /** Returns the ids of a node's checks, except for commands that have just run. */
-    restedOn: (node: NodeName) => idsOn(node, ({ id }) => (restsUntilMs.get(id) ?? 0) <= clock.monotonic()),
-    /** Polls the checks of units that have just started or stopped, because their last results are outdated. */
-    checkMoved: (node: NodeName, units: ReadonlySet<UnitName>): void => {
-      const here = topologyAt(config, node);
-      const services = new Set([...units].map((unit) => serviceByUnit(here, unit)?.name));
-      void pollNow(idsOn(node, ({ service }) => services.has(service)));
-    },
-    /** Polls the failing checks of a node now, despite their backoff, because what they waited for may have happened. */
-    checkFailing: (node: NodeName): void => {
-      const isFailing = ({ id, instance }: CheckTarget): boolean => {
-        const check = cluster()
-          .instances.get(instance)
-          ?.checks.find((one) => one.id === id);
-        return check !== undefined && check.verdict !== 'ok' && check.reason?.kind !== 'unseen';
-      };
-      void pollNow(idsOn(node, isFailing));
-    },
-  };
-};
-
-/** The tasks of the collectors, and the functions that trigger them. */
-const collectorTasks = ({ nodes, clock, observe, isAwaited, cluster, pollNow, calm }: PollTaskOptions) => {
-  const jobs = new Map(
-    nodes.map(({ node: { name: node }, collectors }) => [
-      node,
-      collectors.map(
-        (one): Job => ({ ...one, id: taskId(node, one.name), callers: [], lastRunMs: -Infinity }),
-      ),
-    ]),
-  );
-  const jobsOn = (node: NodeName): readonly Job[] => jobs.get(node) ?? [];
-  const dueAt = (node: NodeName, trigger: Trigger) =>
-    jobsOn(node).filter((job) => job.dueAt?.includes(trigger));
-  const viewQueue = new PQueue({ concurrency: VIEWS_AT_ONCE });
-  /** The nodes whose pending jobs wait for the judgement of their first snapshot. */
-  const unjudged = new Set<NodeName>();
-  let knownFaults: ReadonlySet<string> = new Set();
-
-  const makePending = (job: Job, trigger: Trigger): void => {
-    if (trigger !== 'fault' && trigger !== 'events' && job.pending) return;
-    const dueMs = trigger === 'reload' ? job.lastRunMs + COLLECTOR_REST_MS : -Infinity;
-    job.pending = { trigger, dueMs, retries: RETRIES };
-  };
-  const runPending = (node: NodeName): void => {
-    const due = jobsOn(node).filter(({ pending }) => pending && pending.dueMs <= clock.monotonic());
-    if (due.length === 0) return;
-    if (cluster().facts.units.has(node)) void pollNow(due.map(({ id }) => id));
-    else unjudged.add(node);
-  };
-  /** Runs the collectors of a trigger on one node. Fault collectors wait for its first snapshot, and are retried. */
-  const fire = (node: NodeName, trigger: Trigger): void => {
-    const due = dueAt(node, trigger);
-    void pollNow(due.filter((job) => !isAboutFault(job)).map(({ id }) => id));
-    for (const job of due.filter(isAboutFault)) makePending(job, trigger);
-    runPending(node);
-  };
-  const collect: Collect = async (node, trigger, request = {}) => {
-    const answers = dueAt(node, trigger).map(async ({ id, callers, isNeededBy = () => true, maxWaitMs }) => {
-      const plans = request.plans?.filter(isNeededBy);
-      if (plans?.length === 0) return undefined;
-      const caller: Job['callers'][number] = { trigger, request: { ...request, plans } };
-      callers.push(caller);
-      const run = pollNow([id]);
-      await (maxWaitMs === undefined ? run : waitAtMost(run, maxWaitMs));
-      return caller.data;
-    });
-    return Object.assign({}, ...(await Promise.all(answers)));
-  };
-
-  /** An answer that the facts already hold need not be judged or recorded. */
-  const isKnown = (observation: Observation): boolean =>
-    'answer' in observation &&
-    isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.answer);
-  const isFirst = (answer: Collected | undefined): boolean =>
-    answer !== undefined && 'answer' in answer && !cluster().facts[answer.kind].has(answer.node);
-  /** Runs a job once, for all callers that have come before. Resolves with whether it got an answer. */
-  const runJob = async ({ node, blindSpots }: NodeCollector, job: Job, signal: AbortSignal) => {
-    const [pending, callers] = [job.pending, job.callers.splice(0)];
-    job.pending = undefined;
-    job.lastRunMs = clock.monotonic();
-    const requests = callers.map(({ request }) => request);
-    const request = Object.assign({}, ...requests, { plans: requests.flatMap(({ plans = [] }) => plans) });
-    const ask = async () => (signal.aborted ? undefined : job.ask(signal, request));
-    const isForView = [pending, ...callers].some((one) => one && VIEW_TRIGGERS.includes(one.trigger));
-    const answer = await (isForView ? viewQueue.add(ask) : ask());
-    if (job.feeds && isFirst(answer)) await pollNow([taskId(node.name, job.feeds)]);
-    if (signal.aborted) return false;
-    if (answer === undefined && pending?.retries)
-      job.pending ??= { ...pending, retries: pending.retries - 1 };
-    const spots = blindSpots();
-    if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
-      observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
-    if (answer?.kind === 'view') for (const caller of callers) caller.data = answer.data;
-    else if (answer && !isKnown(answer)) observe(answer, job.isRoutine?.(answer) === true && !isAwaited?.());
-    job.hasAnswered = answer !== undefined;
-    return job.hasAnswered;
-  };
-
-  return {
-    all: nodes.flatMap((node) =>
-      jobsOn(node.node.name).map(
-        (job): PollTask => ({
-          id: job.id,
-          intervalMs: job.everyMs ?? Infinity,
-          paceMs: () => {
-            if (!calm?.isCalm(node.node.name) || !job.maySlowDown()) return job.everyMs ?? Infinity;
-            return job.changesRarely && job.hasAnswered ? RARE_INTERVAL_MS : CALM_INTERVAL_MS;
-          },
-          run: (signal) => runJob(node, job, signal),
-        }),
-      ),
-    ),
-    fire,
-    collect,
-    slowedCollectorsOn: (node: NodeName) => jobsOn(node).flatMap((job) => (job.maySlowDown() ? job.id : [])),
-    /** Runs the collectors that a new snapshot has made due. */
-    afterSnapshot: (context: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
-      for (const job of jobsOn(context.node.name)) {
-        if (job.isDue?.(now, before, context)) void pollNow([job.id]);
-        if (job.againWhile?.(cluster(), context.node)) makePending(job, 'reload');
-      }
-      runPending(context.node.name);
-    },
-    /** Fires `fault` for each cause that is new, or has a new kind or place. Must be called after each judgement. */
-    fireOnFaults: (): void => {
-      const now = cluster();
-      const keyOf = ({ id, kind, where, rhythm }: Finding): string =>
-        rhythm ? id : `${id} ${kind} ${where}`;
-      const all = [...now.causes, ...now.warnings];
-      const added = all.filter((cause) => !knownFaults.has(keyOf(cause)));
-      knownFaults = new Set(all.map(keyOf));
-      for (const node of nodesToDiagnose(added, now)) fire(node, 'fault');
-      for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) runPending(node);
-    },
-  };
-};
 
 /** Creates all tasks, and the functions with which the console runs some of them early. Nothing runs by itself. */
 export const pollTasks = (options: PollTaskOptions) => {
@@ -422,6 +103,10 @@ export const pollTasks = (options: PollTaskOptions) => {
     const { link } = nodeCollector;
     const node = nodeCollector.node.name;
     const hasCheck = checks.mainChecksOn(node).length > 0;
+    // While this process lags, such a service counts as healthy only with a recent snapshot.
+    const hasUncheckedService = config.topology.services.some(
+      (service) => service.checks.length === 0 && runsOn(service, nodeCollector.node),
+    );
     let before: NodeUnits | undefined;
     // Set while the connection is up but systemd does not answer over it; this is also reported as a failure of the link.
     let withoutData = false;
@@ -433,7 +118,10 @@ export const pollTasks = (options: PollTaskOptions) => {
       intervalMs,
       // Signals report the changes of units, so this task only has to detect an unreachable node that has no check.
       paceMs: () =>
-        hasCheck && options.calm?.isCalm(node) && nodeCollector.signalFeed?.() && !cluster().options.lag
+        hasCheck &&
+        options.calm?.isCalm(node) &&
+        nodeCollector.signalFeed?.() &&
+        !(hasUncheckedService && cluster().options.lag)
           ? Math.max(intervalMs, CALM_INTERVAL_MS)
           : intervalMs,
       run: async (signal) => {
@@ -448,7 +136,7 @@ export const pollTasks = (options: PollTaskOptions) => {
         const isLate = !result.ok && result.failure.kind === 'timeout';
         const isFirstLate = isLate && !wasLate && loginMs === undefined;
         wasLate = isLate;
-        if (wasOk && !result.ok) options.calm?.wake(node);
+        if (wasOk && !result.ok && before) options.calm?.wake(node);
         wasOk = result.ok;
         if (!result.ok) {
           if (link.state().state !== 'up' || isFirstLate) return false;
@@ -483,6 +171,11 @@ export const pollTasks = (options: PollTaskOptions) => {
         ...checks.secondaryChecksOn(node),
         ...collectors.slowedCollectorsOn(node),
       ]),
+    /** Takes a snapshot after a gap in the node's signals. That is no sign of a change, so the node stays calm. */
+    catchUp: (node: NodeName): void => {
+      needsSnapshot.add(node);
+      void pollNow([taskId(node, 'units')]);
+    },
     takeSnapshot: (node: NodeName): void => pollUnits(node, []),
   };
 };

@@ -11,7 +11,7 @@ import type { SudoAct } from '../logs/sudo-acts.ts';
 import type { Plan } from '../model/action.ts';
 import { actionsOf } from '../model/actions/rollouts.ts';
 import type { AppState } from '../state/state.ts';
-import type { Collect } from './polling.ts';
+import type { Collect } from './collector-tasks.ts';
 
 /** The maximum number of a rollout's nodes that are asked. The confirmation shows only two entries anyway. */
 const MAX_NODES = 16;

@@ -40,7 +40,7 @@ import { inspectUnits } from '../observe/systemd/inspect.ts';
 import type { SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { EffectOf } from '../state/effects.ts';
-import { nodesToWake } from '../state/still.ts';
+import { nodesToWake } from '../state/poll-rate.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
@@ -102,7 +102,7 @@ export const createSession = ({
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
-  const calm = createCalm(clock, (node) => tasks.pollSecondary(node));
+  const calm = createCalm(clock, inventory.nodes.length, (node) => tasks.pollSecondary(node));
   const { isCalm } = calm;
   const prober = network.createProber({
     ...probeOptionsOf(config),
@@ -155,6 +155,7 @@ export const createSession = ({
     known: (node, unit) => inbox.waiting(node, unit) ?? unitOn(store.getState(), node, unit),
     onMoved: tasks.checkMoved,
     takeSnapshot: tasks.takeSnapshot,
+    onSubscribed: tasks.catchUp,
     onReloaded: (node) => tasks.fire(node, 'reload'),
   });
   let stopFiring = (): void => {};
@@ -299,7 +300,7 @@ export const createSession = ({
       feeds.onLink(node, link);
       // systemd could not be polled until now, and these tasks have backed off.
       if (link.state !== 'up') return;
-      tasks.takeSnapshot(node);
+      tasks.catchUp(node);
       tasks.fire(node, 'login');
       // The checks that go through ssh have backed off, too.
       tasks.checkFailing(node);
@@ -324,7 +325,7 @@ export const createSession = ({
     start: () => {
       stopFiring = store.subscribe((state, before) => {
         for (const node of nodesToWake(state, before)) calm.wake(node);
-        tasks.fireOnFaults();
+        if (state.cluster !== before.cluster) tasks.fireOnFaults();
       });
       poller.start();
       feeds.start();

@@ -5,6 +5,8 @@ import type { Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isLinkUp } from '../model/lookup.ts';
 import type { NodeUnits } from '../model/observation.ts';
+import { sortByScores } from '../model/sort-by-scores.ts';
+import { SMALL_CLUSTER } from '../model/topology/check-schedule.ts';
 import { hasProcesses } from '../model/unit.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
 import { shellOn } from '../observe/systemd/shell.ts';
@@ -20,6 +22,8 @@ const IDLE_EVERY_MS = 900_000;
 const IN_USE = { everyMs: 20_000, perNodeMs: 3000 };
 /** The same after a unit of the node has changed its state. A crash loop does that all the time. */
 const CHANGED_EVERY_MS = 10_000;
+/** In a large cluster, readings that nobody waits for begin at least this far apart, ms. */
+const SPACING_MS = 3000;
 
 /** `atMs` is monotonic. `units` shows whether the node has changed since. */
 type Reading = { readonly atMs: number; readonly units: string };
@@ -27,9 +31,12 @@ type Reading = { readonly atMs: number; readonly units: string };
 const unitStates = ({ bootId, units }: NodeUnits): string =>
   [bootId, ...units.filter(hasProcesses).map(({ stateChangeMs }) => stateChangeMs)].join();
 
+const isInUse = (state: AppState): boolean =>
+  topFrame(state.ui).tab === 'versions' || isFilteringForUpdates(state);
+
 const intervalMs = (state: AppState, snapshot: NodeUnits, last: Reading): number => {
   if (state.cluster.verdict === 'ok' && unitStates(snapshot) !== last.units) return CHANGED_EVERY_MS;
-  if (topFrame(state.ui).tab !== 'versions' && !isFilteringForUpdates(state)) return IDLE_EVERY_MS;
+  if (!isInUse(state)) return IDLE_EVERY_MS;
   return Math.max(IN_USE.everyMs, IN_USE.perNodeMs * state.inventory.nodes.length);
 };
 
@@ -39,6 +46,7 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
   const readings = new Map<NodeName, Reading>();
   const closing = new AbortController();
   let isReading = false;
+  let lastBegunMs = -Infinity;
 
   const readIfDue = async (node: NodeName): Promise<void> => {
     const state = store.getState();
@@ -47,6 +55,9 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
     const last = readings.get(node);
     if (!link || !snapshot || closing.signal.aborted) return;
     if (last && clock.monotonic() - last.atMs < intervalMs(state, snapshot, last)) return;
+    const isSpaced = state.inventory.nodes.length > SMALL_CLUSTER && !isInUse(state);
+    if (isSpaced && clock.monotonic() - lastBegunMs < SPACING_MS) return;
+    lastBegunMs = clock.monotonic();
     readings.set(node, { atMs: clock.monotonic(), units: unitStates(snapshot) });
     const answer = await readVersions(
       shellOn(lowPriority(link), { signal: closing.signal }),
@@ -59,7 +70,8 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
   };
   const readAll = async ({ inventory }: AppState): Promise<void> => {
     isReading = true;
-    for (const { name } of inventory.nodes) await readIfDue(name);
+    const oldestFirst = sortByScores(inventory.nodes, ({ name }) => [-(readings.get(name)?.atMs ?? 0)]);
+    for (const { name } of oldestFirst) await readIfDue(name);
     isReading = false;
   };
   // The store's clock ticks at least every five seconds. The first verdict and a boot need the nodes' time more.

@@ -14,8 +14,21 @@ const isSame = (a: unknown, b: unknown): boolean => {
       a.size === b.size &&
       [...a].every(([key, one]) => b.has(key) && isSame(one, b.get(key)))
     );
-  const keys = Object.keys(a);
-  return keys.length === Object.keys(b).length && keys.every((key) => isSame(a[key], b[key]));
+  return hasSameFields(a, b);
+};
+
+/** This runs for every instance at every poll, so it builds no lists of keys. */
+const hasSameFields = (
+  a: Readonly<Record<string, unknown>>,
+  b: Readonly<Record<string, unknown>>,
+): boolean => {
+  let surplus = 0;
+  for (const key in a) {
+    if (!isSame(a[key], b[key])) return false;
+    surplus += 1;
+  }
+  for (const _ in b) surplus -= 1;
+  return surplus === 0;
 };
 
 /** The previous value when the next one is deeply equal to it (plain objects, arrays and maps), else the next one. */

@@ -29,6 +29,19 @@ export const oncePer = <Value extends object>(
 export const oncePerState = <Value extends object>(compute: (state: AppState) => Value) =>
   oncePer((state) => state, compute);
 
+/** Reuses the last value while all of `inputsOf(state)` are the same, as they often are while the cursor moves. */
+export const whileSame = <Value>(
+  inputsOf: (state: AppState) => readonly unknown[],
+  compute: (state: AppState) => Value,
+) => {
+  let last: { readonly inputs: readonly unknown[]; readonly value: Value } | undefined;
+  return (state: AppState): Value => {
+    const inputs = inputsOf(state);
+    if (!last?.inputs.every((input, at) => input === inputs[at])) last = { inputs, value: compute(state) };
+    return last.value;
+  };
+};
+
 export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
 
 export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));

@@ -4,7 +4,9 @@ import { failedShareOf, instanceTraffic } from '../diagnose/signals/requests.ts'
 import { sampleOf } from '../facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { InstanceId, NodeName } from '../model/inventory.ts';
+import type { NodeUnits } from '../model/observation.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
 import type { PathTraffic } from '../model/traffic.ts';
 import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
 import { oncePer, shownCluster } from './derived.ts';
@@ -36,6 +38,11 @@ export const together = (all: readonly Figures[]): Figures => {
   };
 };
 
+const usageOf = ({ usage }: NodeUnits, unit: UnitName): Figures => {
+  const { memory, cpu } = usage?.find((one) => one.unit === unit) ?? {};
+  return { memory, cpu };
+};
+
 export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<InstanceId, Figures> => {
   const { cluster, facts, nowMs } = shown(state);
   const services = new Map(state.topology.services.map((service) => [service.name, service]));
@@ -43,13 +50,12 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
     const snapshot = freshPoll(facts.units.get(node), nowMs);
     const service = services.get(name);
     if (snapshot === undefined || service === undefined || !cluster.nodes.get(node)?.reachable) return {};
-    return together(
-      unitsOf(service, snapshot).map((unit) => ({
-        ...(isUp(unit) && snapshot.usage?.find((usage) => usage.unit === unit.unit)),
-        uptime: isRunning(unit) ? elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) : undefined,
-        restarts: unit.restarts,
-      })),
-    );
+    const ofUnits = unitsOf(service, snapshot).map((unit) => ({
+      ...(isUp(unit) && usageOf(snapshot, unit.unit)),
+      uptime: isRunning(unit) ? elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) : undefined,
+      restarts: unit.restarts,
+    }));
+    return (ofUnits.length === 1 && ofUnits[0]) || together(ofUnits);
   };
   const traffic = new Map(instanceTraffic(cluster).map((one) => [one.instance.id, one]));
   const allFiguresOf = (one: InstanceState) => ({
@@ -96,6 +102,7 @@ const TREE_FIGURES = ['requests', 'errors', 'p95', ...UNIT_FIGURES] as const;
 /** The figures that any instance has now, or has had since the console opened. */
 export const measuredFigures = (state: AppState): ReadonlySet<keyof Figures> => {
   const before = state.trends?.measured;
+  if (before?.size === TREE_FIGURES.length) return before;
   const all = [...instanceFiguresOf(state).values()];
   return new Set(
     TREE_FIGURES.filter((name) => before?.has(name) || all.some((one) => one[name] !== undefined)),

@@ -16,7 +16,7 @@ import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { isQueued, openRollouts, queueRowsOf, rolloutRowId } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
-import { nextStepId, nextStepsOf, oncePer, oncePerState, shownCluster } from './derived.ts';
+import { nextStepId, nextStepsOf, oncePer, oncePerState, shownCluster, whileSame } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { locate } from './selection.ts';
@@ -59,14 +59,20 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
     .toSorted((one, other) => other.atMs - one.atMs);
 };
 
-export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
+/** The row under the cursor, unless it is a level or a service, which are always listed. */
+const keptRowOf = ({ ui }: AppState): ResourceId | undefined => {
+  const { id } = treeFrame(ui).anchor ?? {};
+  return /^(?:level|service):/u.test(id ?? '') ? undefined : id;
+};
+
+const buildTreeRows = (state: AppState): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
-  const { anchor, sort } = treeFrame(state.ui);
+  const { sort } = treeFrame(state.ui);
   const rows = treeRows({
     cluster: shownCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: state.ui.unfolded,
-    kept: anchor?.id,
+    kept: keptRowOf(state),
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
     remarkOn: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
@@ -74,7 +80,21 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (sort === undefined) return rows;
   const figures = instanceFiguresOf(state);
   return sortedBy(rows, sort, (row) => (row.kind === 'instance' ? figures.get(row.instance.id) : undefined));
-});
+};
+
+const treeInputsOf = (state: AppState): readonly unknown[] => {
+  const { ui, fleet, versions } = state;
+  const layout = [
+    treeFrame(ui).sort,
+    ui.treeMode,
+    ui.unfolded,
+    ui.filter.text,
+    [...foldedLevelsOf(state)].join(),
+  ];
+  return [shownCluster(state), fleet, versions, keptRowOf(state), ...layout];
+};
+
+export const treeRowsOf = oncePerState(whileSame(treeInputsOf, buildTreeRows));
 
 /** Rows of the home view if only Prometheus knows the nodes: those that are not healthy. */
 export const fleetRowsOf = oncePerState((state): readonly FleetRow[] => {

@@ -1,11 +1,11 @@
-/** Decides when a new state is not worth a frame. */
-import type { NodeName } from '../model/inventory.ts';
+import { oncePerCluster } from '../model/lookup.ts';
+import { isActivating, isStopping } from '../model/unit.ts';
 import { openRollouts } from './actions.ts';
+import { unchangedForMs } from './poll-rate.ts';
 import { type AppState, topFrame } from './state.ts';
 import type { StateStore } from './store.ts';
-import { nodesOfOpenPage } from './subjects.ts';
 
-/** A healthy cluster is rendered once every FRAME_MS, and judged once every JUDGE_MS. */
+/** A cluster that does not change is judged once every JUDGE_MS. A healthy one is rendered once every FRAME_MS. */
 const FRAME_MS = 10_000;
 const JUDGE_MS = 5000;
 
@@ -18,12 +18,30 @@ const POLLED = ['facts', 'cluster', 'trends', 'nowMs'] as const;
 const differOnlyIn = <Value extends object>(one: Value, other: Value, keys: readonly (keyof Value)[]) =>
   (Object.keys(other) as (keyof Value)[]).every((key) => other[key] === one[key] || keys.includes(key));
 
-/** True if the home view of a healthy cluster is open, and no action runs. */
+/** From this age on, the screen shows the age of a change in minutes, ms. */
+const RECENT_MS = 60_000;
+
+/** The screen counts the seconds of a start or a stop, and those until systemd's next attempt. */
+const hasTransition = oncePerCluster(({ instances }) =>
+  instances
+    .values()
+    .some(
+      ({ verdict, unit }) =>
+        verdict === 'starting' || (verdict !== 'ok' && (isActivating(unit) || isStopping(unit))),
+    ),
+);
+
+/** True if the cluster is healthy, or if its faults are not changing. */
+const isSteady = (state: AppState): boolean =>
+  state.cluster.headline.verdict === 'ok' ||
+  (unchangedForMs(state) >= RECENT_MS && !hasTransition(state.cluster));
+
+/** True if a main view of a steady cluster is open, and no action runs. */
 const isAtRest = (state: AppState): boolean =>
-  state.cluster.headline.verdict === 'ok' &&
   state.ui.stack.length === 1 &&
   state.held === undefined &&
-  openRollouts(state).length === 0;
+  openRollouts(state).length === 0 &&
+  isSteady(state);
 
 /** True if a `tick` without new observations can be skipped at `nowMs`. */
 export const canSkipTick = (state: AppState, nowMs: number): boolean =>
@@ -32,26 +50,13 @@ export const canSkipTick = (state: AppState, nowMs: number): boolean =>
   isSamePeriod(nowMs, state.nowMs, JUDGE_MS);
 
 /**
- * Returns the nodes that must be polled at the full rate. During a fault or an action these are all nodes, because a
- * cause may be on any of them. Otherwise they are the nodes of the open page, and those with a new finding.
- */
-export const nodesToWake = (state: AppState, before: AppState): readonly NodeName[] => {
-  const { findings, counts, instances } = state.cluster;
-  const isTroubled =
-    counts.ok < instances.size || findings.some(({ role }) => role !== 'warning' && role !== 'notice');
-  const isActing = state.ui.dialog !== undefined || openRollouts(state).length > 0;
-  if (isTroubled || isActing) return state.inventory.nodes.map(({ name }) => name);
-  const added = findings.filter(({ id }) => !before.cluster.findings.some((known) => known.id === id));
-  return [...nodesOfOpenPage(state), ...added.flatMap(({ nodes }) => nodes)];
-};
-
-/**
  * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
  * change of a verdict is an event, and so never waits.
  */
 export const isStill = (drawn: AppState, next: AppState): boolean => {
   const [was, is] = [drawn.cluster.headline, next.cluster.headline];
   return (
+    is.verdict === 'ok' &&
     isAtRest(next) &&
     isSamePeriod(next.nowMs, drawn.nowMs, FRAME_MS) &&
     differOnlyIn(drawn, next, POLLED) &&

@@ -86,3 +86,29 @@ it('wakes a node whose check answers slowly once, and leaves the others calm', a
   expect(node02).toBeGreaterThan(4);
   expect(node01).toBe(2);
 });
+
+it('speeds up only the peers of a lost node in a large cluster, and only while the fault is new', async () => {
+  const { world, wires, screen, clock } = await openSimulated({ nodes: 12, columns: 80, rows: 24 });
+  const fastNodes = async () => {
+    const before = wires.sent.length;
+    await clock.advance(28_000);
+    const asked = wires.sent.slice(before).filter(({ line }) => line.includes('plasmatop:processes'));
+    return [...Map.groupBy(asked, ({ node }) => node)]
+      .flatMap(([node, all]) => (all.length > 3 ? node : []))
+      .toSorted();
+  };
+  await clock.advance(CALM_AFTER_MS);
+  world.inject({ kind: 'vanish', node: 'node02' });
+  await screen.until('node02 is unreachable', 10_000);
+  expect(await fastNodes()).toEqual(['node01', 'node03', 'node04', 'node05']);
+  await clock.advance(200_000);
+  expect(await fastNodes()).toEqual([]);
+
+  const answers = vi.spyOn(world, 'answer');
+  await clock.advance(20_000);
+  expect(
+    answers.mock.calls.filter(([node, service]) => node === 'node12' && service === 'novanet'),
+  ).toHaveLength(10);
+  world.request('node12', 'stop', 'k8shost.service');
+  await screen.until(/k8shost .*10 of 12/u, 3000);
+});

@@ -1,7 +1,6 @@
 /** Runs an app until it ends: as the console on a terminal, elsewhere as a stream of lines. */
 
 import { tmpdir } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { serveActivities } from '../../app/activities.ts';
 import { type App, createApp } from '../../app/app.ts';
@@ -19,10 +18,11 @@ import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { Cluster, ClusterEvent } from '../../model/cluster.ts';
 import { formatDateTime, plural } from '../../model/text/durations.ts';
+import { needsLogin, SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
 import { type EffectHandlers, runEffect } from '../../state/effects.ts';
 import { eventSubject } from '../../state/rows.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
-import type { ConfigStatus, Mode } from '../../state/state.ts';
+import type { AppState, ConfigStatus, Mode } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
 import { keptText } from '../../views/config-words.ts';
 import { type CommandContext, exitCode } from '../command.ts';
@@ -98,6 +98,28 @@ const asStream = async (
   return exitCode.ok;
 };
 
+/** The longest head start is enough for the checks of a lost node to time out twice. */
+const HEAD_START = { perNodeMs: 25, maxMs: 4500 };
+
+/** How long the logins to a large cluster wait for the first direct checks, which they would slow down, ms. */
+const headStartMs = ({ facts }: AppState): number => {
+  const { size } = new Set(
+    facts.checks.values().flatMap(({ target }) => (needsLogin(target) ? [] : [target.node])),
+  );
+  return size <= SMALL_CLUSTER ? 0 : Math.min(HEAD_START.maxMs, size * HEAD_START.perNodeMs);
+};
+
+/** ssh may ask for a passphrase or about a host key. It must do so before the screen takes the terminal. */
+const promptForLogins = async ({ links }: App, { stderr, stopped }: CommandContext): Promise<void> => {
+  if (!(await links?.needsPrompt(PREFLIGHT_MS, stopped))) return;
+  await links?.preflight({
+    interactive: true,
+    write: (line) => stderr.write(`plasmatop: ${line}\n`),
+    timeoutMs: PREFLIGHT_MS,
+    signal: stopped,
+  });
+};
+
 /**
  * Shows the cluster of `config` until the operator quits or a signal comes; returns the exit code. `follow`
  * keeps the configuration up to date.
@@ -131,20 +153,8 @@ export const runConsole = async (
   const endNotices = notifyOn(app, context);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await asStream(app, context, follow);
-    if (source === 'live') {
-      // ssh may ask for a passphrase or about a host key. It must do so now, before the screen takes the terminal.
-      const loggedIn = app.links?.preflight({
-        interactive: true,
-        write: (line) => stderr.write(`plasmatop: ${line}\n`),
-        timeoutMs: PREFLIGHT_MS,
-        signal: stopped,
-      });
-      // Ink loads while ssh waits for the nodes.
-      await loadScreen();
-      await loggedIn;
-      // The first collectors start before the first frame takes this thread.
-      await setImmediate();
-    }
+    // Ink loads while ssh waits for the nodes.
+    if (source === 'live') await Promise.all([promptForLogins(app, context), loadScreen()]);
     if (stopped.aborted) return exitCode.ok;
     if (config.ui.screenReader || canPlaceCursor(env.TERM)) {
       return await onTerminal(app, config, context, follow, passwordPrompt);
@@ -250,7 +260,11 @@ const onTerminal = async (
   const stopHandling = app.store.onEffect((effect) => runEffect(handlers, effect));
   const firstView = context.flags.view;
   if (firstView !== undefined) app.store.dispatch({ kind: 'command', command: `view-${firstView}` });
+  // The first frame reaches the terminal before the first evaluation takes this thread.
+  await new Promise((resolve) => process.nextTick(resolve));
   app.start();
+  // The remaining logins begin only now, because starting their processes would delay the first frame.
+  if (app.store.getState().mode.source === 'live') app.links?.connectAll(headStartMs(app.store.getState()));
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
   const following = follow?.(app);

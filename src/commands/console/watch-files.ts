@@ -1,9 +1,12 @@
 /** Reloads the configuration of a running app when its files change. */
 
+import { lstatSync, statSync } from 'node:fs';
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig, LoadOptions } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
+import { SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
 import type { EffectHandlers } from '../../state/effects.ts';
 import type { Reloaded } from '../../state/state.ts';
 
@@ -21,10 +24,19 @@ export type Following = Partial<EffectHandlers<'watch-node' | 'travel'>> & {
 /** Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. */
 export type Follow = (app: App) => Following;
 
+/** Some file systems round the times of files down to two seconds. */
+const TIME_PRECISION_MS = 2000;
+
+const mayHaveChangedSinceStart = (file: string): boolean => {
+  const changedMs = tryRead(() => Math.max(statSync(file).ctimeMs, lstatSync(file).ctimeMs));
+  return !changedMs.ok || changedMs.value >= performance.timeOrigin - TIME_PRECISION_MS;
+};
+
 export const followFiles = (app: App, load: (found?: string) => LoadedConfig): Following => {
   const reread = (): Reloaded => app.reload(load(app.config().file));
-  // The files may have changed while ssh asked for a password.
-  reread();
+  // The files may have changed while ssh asked for a password. A large inventory is slow to read a second time.
+  const isLarge = app.config().inventory.nodes.length > SMALL_CLUSTER;
+  if (!isLarge || app.config().files.some(mayHaveChangedSinceStart)) reread();
   const { notes, clusterFlags } = app.config();
   const text = withClusterFlags('part of the inventory was skipped; see plasmatop doctor', clusterFlags);
   if (notes?.length) app.store.dispatch({ kind: 'notice', tone: 'bad', text });

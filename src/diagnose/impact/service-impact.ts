@@ -286,13 +286,24 @@ const propagateLosses = (topology: Topology, impacts: readonly ServiceImpact[]):
   }
 };
 
+/** The last result for each map of instances. One evaluation needs it several times. */
+const knownImpacts = new WeakMap<
+  ServiceVerdicts['instances'],
+  ServiceVerdicts & { readonly impacts: Impacts }
+>();
+
 /**
  * The impact of each service that runs on some node. If no node is reachable, nothing is known to be lost, and every
  * service is `unseen`.
  */
 export const serviceImpactsOf = (state: ServiceVerdicts): ReadonlyMap<ServiceName, ServiceImpact> => {
-  const { topology } = state;
+  const { topology, services, instances, nodes } = state;
+  const known = knownImpacts.get(instances);
+  if (known?.topology === topology && known.services === services && known.nodes === nodes)
+    return known.impacts;
   const hasNoData = state.nodes.size > 0 && [...state.nodes.values()].every((node) => !node.reachable);
   const own = topology.services.flatMap((service) => serviceImpactOf(service, state, hasNoData) ?? []);
-  return propagateLosses(topology, own);
+  const impacts = propagateLosses(topology, own);
+  knownImpacts.set(instances, { topology, services, instances, nodes, impacts });
+  return impacts;
 };

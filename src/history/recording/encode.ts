@@ -36,10 +36,27 @@ import { expectedMonotonicMs, knownSubjects, RESULTS, subjectOf, writtenRollout 
 import type { Memory, WrittenCheck } from './schema/facts.ts';
 import { writtenZone } from './zone.ts';
 
-const ofInstance = (state: InstanceState) => ({
-  ...pick(state, 'id', 'service', 'node', 'verdict', 'sinceMs', 'downSinceMs'),
-  ...pick(state, 'raft', 'raftSinceMs', 'clusterSize', 'replica', 'provenMs', 'wasNeverEnabled'),
-});
+const INSTANCE_FIELDS = [
+  'id',
+  'service',
+  'node',
+  'verdict',
+  'sinceMs',
+  'downSinceMs',
+  'raft',
+  'raftSinceMs',
+  'clusterSize',
+  'replica',
+  'provenMs',
+  'wasNeverEnabled',
+] as const;
+type InstanceMemory = Pick<InstanceState, (typeof INSTANCE_FIELDS)[number]>;
+
+/** Returns `before` if nothing has changed, which `deltaOf` then skips. */
+const ofInstance = (state: InstanceState, before: InstanceMemory | undefined): InstanceMemory =>
+  before && INSTANCE_FIELDS.every((name) => before[name] === state[name])
+    ? before
+    : pick(state, ...INSTANCE_FIELDS);
 
 const ofService = (state: ServiceState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
@@ -52,9 +69,13 @@ const ofNode = (state: NodeState) => ({
 });
 
 /** Picks the fields of a judgement that the next judgement reads. */
-const memoryOf = ({ instances, services, nodes }: ClusterHealth, series: Cluster['series']) =>
+const memoryOf = (
+  { instances, services, nodes }: ClusterHealth,
+  series: Cluster['series'],
+  before: readonly InstanceMemory[] = [],
+) =>
   ({
-    instances: [...instances.values()].map(ofInstance),
+    instances: [...instances.values()].map((state, at) => ofInstance(state, before[at])),
     services: [...services.values()].map(ofService),
     nodes: [...nodes.values()].map(ofNode),
     series,
@@ -126,8 +147,13 @@ const isLikeLatency = (before: ProbeResult, result: ProbeResult, { spec }: Check
 
 /** The results are equal, apart from their time, their latency and their answer. */
 const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
+  (before.ok &&
+    result.ok &&
+    before.certificate === result.certificate &&
+    before.fromNode === result.fromNode &&
+    before.insecure === result.insecure) ||
   deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, answer: before.answer }) ===
-  undefined;
+    undefined;
 
 /** True if the result repeats the previous one. The answer's text may differ if it parses to the same values. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
@@ -273,7 +299,7 @@ export const beginFile = (state: Recorded) => {
         const hasLag = after.options.lag !== lag;
         lag = after.options.lag;
         const previousMemory = memory;
-        memory = memoryOf(assessmentOf(after.cluster), after.cluster.series);
+        memory = memoryOf(assessmentOf(after.cluster), after.cluster.series, memory.instances);
         const memoryDelta = deltaOf(previousMemory, memory);
         const isInOrder = wasSetBack(before.facts, observations);
         const { results, snapshots, others } = pack(observations, after.nowMs, isInOrder);

@@ -1,12 +1,14 @@
 /** Computes the schedule of a check: its own settings where it has them, else the common ones. */
 import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
-import type { CheckId } from '../inventory.ts';
+import type { CheckId, CheckTarget } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
 /** The interval of secondary polls on a calm node, ms. With the confirming polls, a fault shows within 30 s. */
 export const CALM_INTERVAL_MS = 14_000;
 /** The same for a poll whose first answer proves a fault, such as a full disk. */
 export const RARE_INTERVAL_MS = 22_000;
+/** A cluster of at most this many nodes is polled at the full rate as a whole, after the start and at a new fault. */
+export const SMALL_CLUSTER = 10;
 
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
   fall: spec.fall ?? common.fall,
@@ -72,3 +74,6 @@ export const stableMs = (
     ),
   );
 };
+
+/** Whether the check is known to need the node's ssh connection. */
+export const needsLogin = ({ spec, via }: CheckTarget): boolean => spec.kind === 'command' || via === 'ssh';

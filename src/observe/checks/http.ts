@@ -4,7 +4,6 @@
  */
 
 import { unescape as unescapeUrl } from 'node:querystring';
-import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
@@ -12,6 +11,7 @@ import { SHORT_BYTES } from '../../lib/try-read.ts';
 import { acceptsStatus, type Check, hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import { share } from '../../model/share.ts';
 import { DOOR, type OwnSchedule } from '../../model/topology.ts';
 import { type Connection, type Dialler, type DiallerOptions, usesTls } from './dial.ts';
 import {
@@ -137,12 +137,17 @@ const readWhole = (spec: ExchangeSpec, received: HttpReply, mask: Mask): Outcome
 
 const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: Outcome }>();
 
+const isSameReply = ({ body, ...head }: HttpReply, { body: otherBody, ...otherHead }: HttpReply): boolean =>
+  Buffer.compare(body, otherBody) === 0 && share(head, otherHead) === head;
+
 /** Most replies equal the previous one. They reuse its outcome object, so that they are not parsed again. */
 const readOnce = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
   const last = lastReplies.get(target);
-  if (last && isDeepStrictEqual(last.reply, reply)) return last.outcome;
+  if (last && isSameReply(last.reply, reply)) return last.outcome;
   const outcome = readWhole(spec, reply, mask);
-  if (reply.body.length <= SHORT_BYTES) lastReplies.set(target, { reply, outcome });
+  // The body is copied, because a small Buffer keeps its whole pool alive.
+  if (reply.body.length <= SHORT_BYTES)
+    lastReplies.set(target, { reply: { ...reply, body: Uint8Array.from(reply.body) }, outcome });
   return outcome;
 };
 

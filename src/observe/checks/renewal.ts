@@ -3,11 +3,15 @@ import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 
 /** Including the polls that confirm it, a fault is detected within 20 s. */
 export const RENEW_MS = 10_000;
-/** On a calm node, a fault is detected within this time. */
+/** On a calm node of a small cluster, a fault is detected within this time. */
 const CALM_DETECTION_MS = 30_000;
 const POLL_MS = 2000;
 /** The mean time between two new connections, over all checks. Connections through ssh cost more. */
 const SPACING_MS = { direct: 50, ssh: 200 };
+/** The same for the checks of calm nodes. A TLS handshake costs as much as twenty requests. */
+const CALM_SPACING_MS = 300;
+/** That spacing never stretches a period beyond this mean, ms. */
+const CALM_PERIOD_MAX_MS = 200_000;
 /** The fractional parts of this number's multiples are spread evenly over [0, 1), however many there are. */
 const GOLDEN_RATIO = 0.618_034;
 
@@ -22,6 +26,8 @@ export const createPeriods = (isCalm?: IsCalm): ((target: CheckTarget) => number
     // A check with a long interval of its own would notice too late that a renewal is due.
     const calmMs =
       intervalMs === undefined && isCalm?.(node) ? CALM_DETECTION_MS - (fall + 0.5) * POLL_MS : 0;
-    return Math.max(RENEW_MS, calmMs, shares.size * SPACING_MS[via] * (shares.get(id) ?? 1));
+    const calmMeanMs = isCalm?.(node) ? Math.min(CALM_PERIOD_MAX_MS, shares.size * CALM_SPACING_MS) : 0;
+    const meanMs = Math.max(shares.size * SPACING_MS[via], calmMeanMs);
+    return Math.max(RENEW_MS, calmMs, meanMs * (shares.get(id) ?? 1));
   };
 };

@@ -4,15 +4,17 @@
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
 
-/** How long a node stays awake after the start, and after the last sign of a change. */
+/** How long a node stays awake after the last sign of a change, and in a small cluster after the start. */
 const AWAKE_MS = 30_000;
 
 export type Calm = ReturnType<typeof createCalm>;
 
 /** `onWoken` is called when a calm node wakes, so that the caller can run the polls that were slowed down. */
-export const createCalm = (clock: Clock, onWoken: (node: NodeName) => void) => {
-  const startMs = clock.monotonic();
+export const createCalm = (clock: Clock, nodeCount: number, onWoken: (node: NodeName) => void) => {
+  // The logins to a large cluster need all the time that there is.
+  const startMs = nodeCount <= SMALL_CLUSTER ? clock.monotonic() : -Infinity;
   const wokenMs = new Map<NodeName, number>();
   const isCalm = (node: NodeName): boolean => clock.monotonic() - (wokenMs.get(node) ?? startMs) >= AWAKE_MS;
   return {

@@ -16,8 +16,16 @@ const PUSH_MS = 5;
 /** Minimum time between two deliveries of pushed events. */
 const PUSH_PACE_MS = 50;
 
+/**
+ * In a large cluster, the next delivery waits `factor` times the duration of the last, which leaves time for keys. After
+ * a gap of ten seconds, the diagnosis would assume that this process was suspended.
+ */
+const RESTS = { news: { factor: 8, maxMs: 1000 }, routine: { factor: 50, maxMs: 6000 } };
+
 type InboxOptions = {
   readonly clock: Clock;
+  /** Whether the cluster is large enough for `RESTS`. */
+  readonly isLarge?: () => boolean;
   readonly deliver: (observations: readonly Observation[]) => void;
 };
 
@@ -32,11 +40,12 @@ const factsIn = (observation: Observation, node: NodeName, unit: UnitName): Unit
 };
 
 /** Creates an inbox, which buffers all observations until `start` is called. */
-export const createInbox = ({ clock, deliver }: InboxOptions) => {
+export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
   let waiting: Observation[] = [];
   let state: 'new' | 'running' | 'stopped' = 'new';
   let timer: NodeJS.Timeout | undefined;
   let dueMs = Number.POSITIVE_INFINITY;
+  let tookMs = 0;
   let deliveredMs = Number.NEGATIVE_INFINITY;
 
   const flush = (): void => {
@@ -45,7 +54,13 @@ export const createInbox = ({ clock, deliver }: InboxOptions) => {
     dueMs = Number.POSITIVE_INFINITY;
     deliveredMs = clock.monotonic();
     deliver(observations);
+    tookMs = isLarge?.() ? clock.monotonic() - deliveredMs : 0;
   };
+  const restMs = (before: keyof typeof RESTS): number =>
+    Math.min(RESTS[before].maxMs, RESTS[before].factor * tookMs);
+  const delayMs = (leastMs: number, afterDeliveryMs: number): number =>
+    Math.max(leastMs, deliveredMs + afterDeliveryMs - clock.monotonic());
+
   const take = (observation: Observation, waitMs: number): void => {
     if (state === 'stopped') return;
     waiting.push(observation);
@@ -59,9 +74,13 @@ export const createInbox = ({ clock, deliver }: InboxOptions) => {
   return {
     /** Takes a poll result. `isRoutine`: the result holds nothing new, and can wait for the next delivery. */
     observe: (observation: Observation, isRoutine = false): void =>
-      take(observation, isRoutine ? Number.POSITIVE_INFINITY : BATCH_MS),
+      take(observation, isRoutine ? Number.POSITIVE_INFINITY : delayMs(BATCH_MS, restMs('news'))),
+    /** Takes an event that should be drawn at once. The change of a unit does not wait for a rest. */
     push: (observation: Observation): void =>
-      take(observation, Math.max(PUSH_MS, deliveredMs + PUSH_PACE_MS - clock.monotonic())),
+      take(
+        observation,
+        delayMs(PUSH_MS, Math.max(PUSH_PACE_MS, observation.kind === 'unit' ? 0 : restMs('news'))),
+      ),
     /** Returns the newest undelivered facts of a unit, if there are any. */
     waiting: (node: NodeName, unit: UnitName): UnitFacts | undefined => {
       for (const observation of waiting.toReversed()) {
@@ -70,6 +89,8 @@ export const createInbox = ({ clock, deliver }: InboxOptions) => {
       }
       return undefined;
     },
+    /** Whether routine results should wait longer, because the last delivery was slow. */
+    isResting: (): boolean => clock.monotonic() < deliveredMs + restMs('routine'),
     /** Delivers what is waiting now. Returns false if there is nothing, or before the start. */
     flush: (): boolean => {
       if (state !== 'running' || waiting.length === 0) return false;

@@ -7,7 +7,7 @@ import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { LogObservation, NodeUnits } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { isUserUnit } from '../../model/topology/service-units.ts';
+import { isUserUnit, unitsThere } from '../../model/topology/service-units.ts';
 import type { Topology } from '../../model/topology.ts';
 import { lowPriority } from '../ssh/low-priority.ts';
 import type { Link } from '../ssh/types.ts';
@@ -118,7 +118,7 @@ export const createNodeCollector = (
       const snapshot = last ?? cluster()?.facts.units.get(node.name);
       const reports: (readonly Blindness[])[] = [];
       const shell = shellOn(ownLink, { ...limits, signal }, sees && ((found) => reports.push(found)));
-      const watched = watchedUnits(topology, node, snapshot);
+      const watched = unitsThere(units, snapshot);
       const run = { ...shared, ...request, shell, snapshot, units: watched, cluster: cluster() };
       const answer =
         link.state().state === 'up' || collector.runsDisconnected ? await read(run, state) : undefined;
@@ -143,7 +143,10 @@ export const createNodeCollector = (
     units,
     collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bind),
     /** Returns the blind spots that the collectors reported in their last runs. */
-    blindSpots: (): readonly BlindSpot[] => COLLECTORS.flatMap(({ name }) => blindSpots.get(name) ?? []),
+    blindSpots: (): readonly BlindSpot[] =>
+      [...blindSpots.values()].every(({ length }) => length === 0)
+        ? []
+        : COLLECTORS.flatMap(({ name }) => blindSpots.get(name) ?? []),
     /** Waits for the login and takes a snapshot, with the details of units that have failed. */
     snapshot: (options: ShellOptions): Promise<SnapshotResult> => {
       const result = take(options);

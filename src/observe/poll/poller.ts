@@ -2,6 +2,7 @@
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
  * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
+import { setMaxListeners } from 'node:events';
 import type { CancelTimer, Clock } from '../../lib/clock.ts';
 
 export type PollTask = {
@@ -45,6 +46,8 @@ export const STOP_GRACE_MS = 500;
 export const BACKOFF_CAP_MS = 15_000;
 /** Time between the starts of tasks that are due at once, ms: each may need a TLS handshake. */
 const SPACING_MS = 5;
+/** At most this many routine tasks start in one turn of the event loop, so that a key does not wait for a whole tick. */
+const TASKS_PER_SLICE = 10;
 const JITTER = 0.1;
 
 /** Time from the start of one run to the start of the next, ms; `random` is in [0, 1). */
@@ -85,8 +88,15 @@ type Entry = {
 export const createPoller = (options: PollerOptions) => {
   const { clock, random, stretch = () => 1, tickMs } = options;
   const entries = new Map<string, Entry>();
-  const running = new Map<Entry, { readonly controller: AbortController; readonly done: Promise<void> }>();
+  const running = new Map<Entry, Promise<void>>();
+  const closing = new AbortController();
+  setMaxListeners(0, closing.signal);
   let state: 'new' | 'started' | 'stopped' = 'new';
+  const neverRun = new Set<Entry>();
+  /** The tasks that are due, and wait for their slice. */
+  const queued = new Set<Entry>();
+  let cancelSlice: CancelTimer | undefined;
+  let cancelFirstRuns: CancelTimer | undefined;
   let stopping: Promise<void> | undefined;
 
   /** One timer serves all tasks. */
@@ -104,32 +114,66 @@ export const createPoller = (options: PollerOptions) => {
    * How many tasks may start in one tick: twice the average. After a stall all tasks are due at once, and would stay
    * together for good if the surplus did not wait for the next tick.
    */
-  const maxStartsPerTick = (): number => {
-    let average = 0;
-    for (const { intervalMs } of entries.values()) average += (tickMs ?? 0) / intervalMs;
-    return 2 * Math.max(CHECKS_PER_TICK, average);
-  };
+  const maxStartsPerTick =
+    2 *
+    Math.max(
+      CHECKS_PER_TICK,
+      options.tasks.reduce((sum, { intervalMs }) => sum + (tickMs ?? 0) / intervalMs, 0),
+    );
 
   /** A timer may fire a fraction of a millisecond before `armedMs`. */
   const launchDue = (armedMs: number): void => {
     timer = undefined;
     const nowMs = Math.max(armedMs, clock.monotonic());
     let next: Entry | undefined;
-    let startsLeft = maxStartsPerTick();
+    let startsLeft = maxStartsPerTick;
     for (const entry of entries.values()) {
-      if (running.has(entry)) continue;
+      const isNeitherDueNorNext = entry.dueMs > nowMs && entry.dueMs >= (next?.dueMs ?? Infinity);
+      if (isNeitherDueNorNext || running.has(entry)) continue;
       if (entry.dueMs <= nowMs && entry.waiters.length === 0 && --startsLeft < 0)
         entry.dueMs = nowMs + (tickMs ?? 0);
-      if (entry.dueMs <= nowMs) launch(entry);
+      if (entry.dueMs <= nowMs) enqueue(entry);
       else if (entry.dueMs < (next?.dueMs ?? Infinity)) next = entry;
     }
     if (next) arm(next);
+    launchSlice();
+  };
+
+  /** A task that has failed or was requested does not wait behind the routine ones. */
+  const enqueue = (entry: Entry): void => {
+    entry.dueMs = Infinity;
+    if (entry.waiters.length + entry.failuresInRow > 0) launch(entry);
+    else queued.add(entry);
+  };
+
+  const launchSlice = (): void => {
+    cancelSlice?.();
+    for (const entry of queued.values().take(TASKS_PER_SLICE)) launch(entry);
+    if (queued.size > 0) cancelSlice = clock.after(1, launchSlice);
+  };
+
+  /** First runs begin one by one. After a delay they do not catch up, so that their handshakes leave time for keys. */
+  const launchFirstRun = (): void => {
+    const [entry] = neverRun;
+    if (entry === undefined) return;
+    launch(entry);
+    cancelFirstRuns = clock.after(SPACING_MS, launchFirstRun);
   };
 
   const launch = (entry: Entry): void => {
+    neverRun.delete(entry);
+    queued.delete(entry);
     entry.dueMs = Infinity;
-    const controller = new AbortController();
-    running.set(entry, { controller, done: runTask(entry, controller.signal) });
+    running.set(entry, runTask(entry, closing.signal));
+  };
+
+  /** A run joins the nearest tick, unless it has to confirm a failure soon. */
+  const nextRunMs = ({ intervalMs, failuresInRow, task }: Entry, begunMs: number): number => {
+    if (failuresInRow === 0 && tickMs !== undefined && intervalMs >= tickMs)
+      return Math.round((begunMs + intervalMs) / tickMs) * tickMs;
+    const delayMs = delayAfter(intervalMs, failuresInRow, random(), task.patience);
+    const isAligned = tickMs !== undefined && JITTER * delayMs >= tickMs;
+    return isAligned ? Math.floor((begunMs + delayMs) / tickMs) * tickMs : begunMs + delayMs;
   };
 
   const runTask = async (entry: Entry, signal: AbortSignal): Promise<void> => {
@@ -149,24 +193,22 @@ export const createPoller = (options: PollerOptions) => {
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     entry.intervalMs = ok ? baseMs * stretch() : baseMs;
     entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
-    const dueMs =
-      ok && tickMs !== undefined && entry.intervalMs >= tickMs
-        ? Math.round((begunMs + entry.intervalMs) / tickMs) * tickMs
-        : begunMs + delayAfter(entry.intervalMs, entry.failuresInRow, random(), entry.task.patience);
-    entry.dueMs = Math.min(entry.dueMs, dueMs);
+    entry.dueMs = Math.min(entry.dueMs, nextRunMs(entry, begunMs));
     arm(entry);
     for (const resolve of entry.waiters.splice(0, served)) resolve();
   };
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
+    cancelFirstRuns?.();
+    cancelSlice?.();
     timer?.cancel();
     for (const { waiters } of entries.values()) for (const resolve of waiters.splice(0)) resolve();
     const inFlight = [...running.values()];
-    for (const { controller } of inFlight) controller.abort();
+    closing.abort();
     const grace = Promise.withResolvers<void>();
     const cancelGrace = clock.after(STOP_GRACE_MS, grace.resolve);
-    await Promise.race([Promise.all(inFlight.map(({ done }) => done)), grace.promise]);
+    await Promise.race([Promise.all(inFlight), grace.promise]);
     cancelGrace();
   };
 
@@ -174,13 +216,12 @@ export const createPoller = (options: PollerOptions) => {
     start: () => {
       if (state !== 'new') return;
       state = 'started';
-      for (const [index, task] of options.tasks.entries()) {
-        const { intervalMs } = task;
-        const dueMs = intervalMs === Infinity ? Infinity : clock.monotonic() + index * SPACING_MS;
-        const entry = { task, intervalMs, dueMs, failuresInRow: 0, waiters: [] };
+      for (const task of options.tasks) {
+        const entry = { task, intervalMs: task.intervalMs, dueMs: Infinity, failuresInRow: 0, waiters: [] };
         entries.set(task.id, entry);
-        arm(entry);
+        if (task.intervalMs !== Infinity) neverRun.add(entry);
       }
+      cancelFirstRuns = clock.after(0, launchFirstRun);
     },
     /** Aborts running tasks for good. Resolves when they have ended, at the latest after `STOP_GRACE_MS`. */
     stop: () => {

@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import PQueue from 'p-queue';
 import type { Clock } from '../../lib/clock.ts';
+import { pause } from '../../lib/pause.ts';
 import { makeProcessDirectory } from '../../lib/process-alive.ts';
 import { type Inventory, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { canLogInAgain, needsPerson } from '../../model/lookup.ts';
@@ -11,7 +12,7 @@ import type { LinkState, SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Destination, SshEndpoint } from './argv.ts';
 import { askAll } from './ask.ts';
-import { NO_MASTER } from './connection.ts';
+import { CLOSING, NO_MASTER } from './connection.ts';
 import { isIndirect, isOldClient } from './effective.ts';
 import { createJumps } from './jumps.ts';
 import { createLink, type ManagedLink } from './link.ts';
@@ -34,6 +35,10 @@ const COLD_CONNECTS = 8;
 const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
+/** How many nodes `needsPrompt` tries in a cluster that cannot be tried at once. */
+const SAMPLED_LOGINS = 3;
+/** In a small cluster, `needsPrompt` waits this long for the other logins after the first, ms. */
+const OTHER_LOGINS_MS = 1000;
 const CLOSE_MS = 900;
 
 export type SshSettings = {
@@ -80,6 +85,13 @@ export type Links = {
   readonly hasGivenUp: () => boolean;
   /** Connects to every node. Then prompts, one node at a time, for passwords and for unknown host keys. */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
+  /**
+   * Tries the first few nodes without prompts, for at most `timeoutMs`. Resolves with true if ssh would prompt the
+   * operator for one of them. After a login has worked, the others get little more time, because their node may be lost.
+   */
+  readonly needsPrompt: (timeoutMs: number, signal: AbortSignal) => Promise<boolean>;
+  /** Connects to every node in the background, without prompts. No further login begins within `afterMs`. */
+  readonly connectAll: (afterMs: number) => void;
   /** Retries the logins that need the operator. ssh prompts on the terminal, only once for a shared jump host. */
   readonly logIn: (person: Person) => Promise<void>;
   /** Tests a login over a separate connection with the same route, without prompts. See login-test.ts. */
@@ -109,6 +121,8 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     void connectQueue.add(start, { priority: isHostUp ? 1 : 0 });
   };
   let directory: string | undefined;
+  const closing = new AbortController();
+  let headStart: Promise<unknown> | undefined;
   let stopGuard = (): void => {};
 
   const socketPath = (index: number): string => {
@@ -168,6 +182,8 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     const to = { target, configFile: ssh.configFile, user: ssh.user, options: [...options, ...ssh.options] };
     const direct = endpointFor(to);
     const endpoint: LoginDeps['endpoint'] = async (signal, onWaiting) => {
+      await headStart;
+      if (closing.signal.aborted) return CLOSING;
       const found = await direct();
       return 'remedy' in found ? found : jumps.route(link.login, found, signal, onWaiting);
     };
@@ -243,6 +259,19 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
       });
       return states();
     },
+    needsPrompt: async (timeoutMs, signal) => {
+      const isSmall = links.size <= COLD_CONNECTS;
+      const tried = [...links.values()].slice(0, isSmall ? undefined : SAMPLED_LOGINS);
+      const firstLogin = Promise.withResolvers<void>();
+      const all = Promise.all(tried.map(async ({ login }) => (await login.ready()) ?? firstLogin.resolve()));
+      const first = await waitAtMost(Promise.race([all, firstLogin.promise]), timeoutMs, signal);
+      if (isSmall && first.kind === 'value') await waitAtMost(all, OTHER_LOGINS_MS, signal);
+      return logins().some((login) => needsPerson(login.state()));
+    },
+    connectAll: (afterMs) => {
+      if (afterMs > 0) headStart = pause(afterMs, closing.signal);
+      for (const { login } of links.values()) void login.ready();
+    },
     logIn: (person) => untilAborted(person.signal, () => ask(person, canLogInAgain)),
     testLogin: async (node, signal) => {
       const link = links.get(node);
@@ -260,6 +289,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     },
     noteResponse: (node) => links.get(node)?.login.noteResponse(),
     close: async () => {
+      closing.abort();
       // Does not wait for a client that ignores TERM and is killed a little later.
       await waitAtMost(
         Promise.all([

@@ -1,9 +1,12 @@
 /** Queries the local ssh client without connecting: its effective configuration (`ssh -G`) and its capabilities. */
+
 import { homedir } from 'node:os';
 import { matchesGlob } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { type Destination, destinationArgv, SETTINGS_OF_8_7 } from './argv.ts';
 import { classifyConnection, noClient } from './classify.ts';
 import { runProcess } from './run.ts';
@@ -61,12 +64,12 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
   const output = new Map(
     stdout.split('\n').flatMap((line) => {
       const [, key = '', value = ''] = /^([a-z]+) (.+)$/u.exec(line) ?? [];
-      return key === '' ? [] : [[key, sanitiseLine(value, 400)] as const];
+      return key === '' ? [] : [[key, value] as const];
     }),
   );
   const value = (key: string): string | undefined => {
     const found = output.get(key);
-    return found === 'none' ? undefined : found;
+    return found === undefined || found === 'none' ? undefined : sanitiseLine(found, 400);
   };
   const hostName = value('hostname');
   const proxy = /^proxycommand (?!none$)(.+)$/mu.exec(stdout)?.[1];
@@ -101,12 +104,50 @@ export const isIndirect = async (
   return effective.ok && (effective.ssh.jump !== undefined || effective.ssh.proxied);
 };
 
+/** The most queries that one shell runs. Fewer than `least` are not worth the shell. */
+const BATCH = { least: 10, most: 50 };
+const END_OF_OUTPUT = 'plasmatop:end';
+
+let openBatch:
+  | { readonly destinations: Destination[]; readonly outputs: Promise<readonly string[]> }
+  | undefined;
+
+/** Resolves with the output of each query that has ended in time. A query that fails prints nothing. */
+const runBatch = async (destinations: readonly Destination[], clock: Clock): Promise<readonly string[]> => {
+  // All queries of this turn of the event loop join the batch.
+  await setImmediate();
+  if (openBatch?.destinations === destinations) openBatch = undefined;
+  if (destinations.length < BATCH.least) return [];
+  const input = destinations
+    .map((to) => `${remoteCommand(['ssh', ...effectiveArgv(to)])} </dev/null; echo ${END_OF_OUTPUT}\n`)
+    .join('');
+  const { stdout } = await runProcess('sh', [], {
+    ...LIMITS,
+    maxBytes: BATCH.most * LIMITS.maxBytes,
+    clock,
+    input,
+  });
+  return stdout.split(new RegExp(`^${END_OF_OUTPUT}\n`, 'mu')).slice(0, -1);
+};
+
+/** A shell starts a process much faster than this large process does, and without blocking it. */
+const queryInBatch = async (destination: Destination, clock: Clock): Promise<EffectiveSsh | undefined> => {
+  if (openBatch === undefined || openBatch.destinations.length === BATCH.most) {
+    const destinations: Destination[] = [];
+    openBatch = { destinations, outputs: runBatch(destinations, clock).catch(() => []) };
+  }
+  const index = openBatch.destinations.push(destination) - 1;
+  return parseEffective((await openBatch.outputs)[index] ?? '');
+};
+
 /** Runs `ssh -G`; never rejects. */
 export const effectiveSsh = async (
   destination: Destination,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<Effective> => {
+  const batched = await queryInBatch(destination, clock);
+  if (batched !== undefined) return { ok: true, ssh: batched };
   const ran = await runProcess('ssh', effectiveArgv(destination), { ...LIMITS, clock, signal });
   const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };

@@ -15,7 +15,7 @@ import {
   TINYSSH,
   withJumpReason,
 } from './classify.ts';
-import { DETACHED, endSsh, endWithUs, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
+import { DETACHED, endSsh, endWithUs, execaInTurn, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
 import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.ts';
 
 const KILL_AFTER_MS = 500;
@@ -61,7 +61,7 @@ export type MasterOptions = {
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
 const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
-  const { execa } = await import('execa');
+  const execa = await execaInTurn();
   const child = execa('ssh', argv, {
     stdin: 'ignore',
     stdout: 'ignore',

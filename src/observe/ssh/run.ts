@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
 import { tryRead } from '../../lib/try-read.ts';
@@ -35,6 +36,19 @@ export const endSsh = (ssh: Killable & { readonly pid?: number | undefined }): v
   const listed = tryRead(() => readFileSync(`/proc/${ssh.pid}/task/${ssh.pid}/children`, 'utf8'));
   if (!ssh.kill() || !listed.ok) return;
   for (const pid of listed.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid), 'SIGHUP'));
+};
+
+let lastTurn: Promise<unknown> = Promise.resolve();
+
+/**
+ * Resolves with execa when the caller may start one process. A start blocks this thread for milliseconds, so each gets
+ * its own turn of the event loop, and keys are read in between.
+ */
+export const execaInTurn = async () => {
+  const { execa } = await import('execa');
+  lastTurn = lastTurn.then(() => setImmediate());
+  await lastTurn;
+  return execa;
 };
 
 const KILL_AFTER_MS = 2000;
@@ -111,7 +125,7 @@ export const openProcess = async (
   argv: readonly string[],
   env?: ProcessOptions['env'],
 ): Promise<OpenProcess> => {
-  const { execa } = await import('execa');
+  const execa = await execaInTurn();
   const subprocess = execa(file, argv, {
     buffer: false,
     encoding: 'buffer',

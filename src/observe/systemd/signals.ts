@@ -35,6 +35,8 @@ export type BusListener = Pick<FeedOptions, 'clock' | 'observe'> & {
   readonly onMoved: (node: NodeName, units: ReadonlySet<UnitName>) => void;
   /** Requests a new snapshot, because something has changed. */
   readonly takeSnapshot: (node: NodeName) => void;
+  /** Called when signals begin to arrive. The caller must take a snapshot then, too. */
+  readonly onSubscribed: (node: NodeName) => void;
   /** Called when systemd has reloaded its unit files. */
   readonly onReloaded: (node: NodeName) => void;
 };
@@ -116,7 +118,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       options.onSignalFeed?.({ sinceMs: () => signalledMs, confirm: ping });
       live();
       // Changes between the last snapshot and the subscription were not signalled.
-      options.takeSnapshot(node);
+      options.onSubscribed(node);
     },
     onPong: (isSubscribed) => {
       pong?.resolve(isSubscribed);

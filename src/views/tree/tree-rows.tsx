@@ -1,6 +1,6 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 
-import { type ReactElement, useMemo } from 'react';
+import { memo, type ReactElement, useMemo } from 'react';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelector } from '../../hooks/use-store.ts';
@@ -90,11 +90,11 @@ type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
 
 /** Shows a row's figures. An instance that does not run leaves their space to its reason. */
 const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
-  const instances = row.kind === 'service' ? row.instances : [row.instance];
+  const instances = useMemo(() => (row.kind === 'service' ? row.instances : [row.instance]), [row]);
   const all = useSelector(instanceFiguresOf);
   const samples = useSelector(drawnSamples);
   const trend = useMemo(() => trendOf(samples, [row.id]), [samples, row.id]);
-  const now = together(instances.flatMap(({ id }) => all.get(id) ?? []));
+  const now = useMemo(() => together(instances.flatMap(({ id }) => all.get(id) ?? [])), [instances, all]);
   const version = useSelector((state) => (columns.version > 0 ? versionText(state, instances) : ''));
   const isStopped = row.kind === 'instance' && row.instance.verdict !== 'ok' && now.uptime === undefined;
   return (
@@ -108,7 +108,9 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
   const label = useSelector((now) => serviceStateText(now, row, state - 2));
   const marked = Math.min(state, width(label) + 2);
-  const aside = useSelector((now) => asideText(row, shown(now).facts, state - width(label) - 4));
+  const facts = useSelector((now) => shown(now).facts);
+  const asideColumns = state - width(label) - 4;
+  const aside = useMemo(() => asideText(row, facts, asideColumns), [row, facts, asideColumns]);
   return (
     <>
       <Name
@@ -186,7 +188,7 @@ const Content = ({ row, columns }: RowProps<TreeRow>): ReactElement => {
   }
 };
 
-export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => (
+export const TreeCells = memo(({ row, columns }: RowProps<TreeRow>) => (
   <>
     <Spans>
       <Span tone="faint" width={row.depth > 0 ? columns.level : 0} text={levelNumberText(row)} />
@@ -196,4 +198,4 @@ export const TreeCells = ({ row, columns }: RowProps<TreeRow>) => (
       <UsageCells row={row} columns={columns} />
     )}
   </>
-);
+));

@@ -203,6 +203,11 @@ export const simulatedLinks = (wires: Wires, options: TwinOptions): Links => {
     shell: () => ({ ok: true, words: ['true'], lost: async () => undefined }),
     states,
     hasGivenUp: () => false,
+    needsPrompt: async () => {
+      await Promise.all([...links.values()].map((link) => link.connect()));
+      return false;
+    },
+    connectAll: () => {},
     preflight: async () => {
       await Promise.all([...links.values()].map((link) => link.connect()));
       return states();

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type PollTaskOptions, pollTasks } from '../../../src/app/polling.ts';
+import type { PollTaskOptions } from '../../../src/app/poll-options.ts';
+import { pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Plan } from '../../../src/model/action.ts';
@@ -219,7 +220,7 @@ it.each([
   { unreachable: ['node01', 'node02', 'node03'], heard: 'node02', asked: ['node01', 'node02', 'node03'] },
   { unreachable: ['node02'], heard: 'node01', asked: [] },
 ])(
-  'polls silent nodes again after a refused connection: $dark, then $heard',
+  'polls silent nodes again after a refused connection: $unreachable, then $heard',
   async ({ unreachable, heard, asked }) => {
     const cluster = judged(rounds(rounds(worldOf(3), 2), 2, darkOn(...unreachable)));
     const told: string[] = [];
@@ -259,4 +260,30 @@ it('serves the callers of a collector with one run, for the plans that need it',
   );
   expect(await Promise.all(answers)).toEqual([{ sudoActs: [] }, {}, { sudoActs: [] }]);
   expect(requests).toEqual([{ plans: [{ verb: 'start' }, { verb: 'restart' }] }]);
+});
+
+it('begins with one check of every node', () => {
+  expect(
+    tasksOf([])
+      .slice(0, 3)
+      .map(({ id }) => /node\d+/u.exec(id)?.[0]),
+  ).toEqual(['node01', 'node02', 'node03']);
+});
+
+it.each([
+  [false, 9],
+  [true, 0],
+])('if the first check of a node passes: %s, runs %i other checks of it early', async (passes, count) => {
+  const early: string[] = [];
+  const [first] = tasksOf([], [passes], { pollNow: async (ids) => void early.push(...ids) });
+  await first?.run(new AbortController().signal);
+  expect(early).toEqual(Array(count).fill(expect.stringContaining('@node01#')));
+});
+
+it('treats a failure as routine only after it is confirmed, and its end as news', async () => {
+  const areRoutine: unknown[] = [];
+  const passes = [false, false, false, false, false, true];
+  const [first] = tasksOf([], passes, { observe: (_, isRoutine) => areRoutine.push(isRoutine) });
+  for (const _ of passes) await first?.run(new AbortController().signal);
+  expect(areRoutine).toEqual([false, false, false, true, true, false]);
 });

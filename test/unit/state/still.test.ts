@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { AppEvent } from '../../../src/state/events.ts';
+import { nodesToWake } from '../../../src/state/poll-rate.ts';
 import { reduce } from '../../../src/state/reduce.ts';
-import { isStill, nodesToWake } from '../../../src/state/still.ts';
+import { isStill } from '../../../src/state/still.ts';
 import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });

@@ -51,6 +51,9 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
     takeSnapshot: () => {
       looks += 1;
     },
+    onSubscribed: () => {
+      looks += 1;
+    },
     onReloaded: () => {},
     onSignalFeed: (now) => {
       signalFeed = now;

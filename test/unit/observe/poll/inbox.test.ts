@@ -114,3 +114,18 @@ describe('the inbox', () => {
     expect(delivered).toEqual([[]]);
   });
 });
+
+it('lets poll results of a large cluster wait after a slow delivery, but not the change of a unit', () => {
+  const deliver = vi.fn(() => void vi.advanceTimersByTime(100));
+  const inbox = createInbox({ clock: systemClock, isLarge: () => true, deliver });
+  inbox.start();
+  deliver.mockReset().mockImplementation(() => {});
+  inbox.observe(asked('a'));
+  vi.advanceTimersByTime(500);
+  expect(deliver).not.toHaveBeenCalled();
+  expect(inbox.isResting()).toBe(true);
+  inbox.push(pushed('b'));
+  vi.advanceTimersByTime(5);
+  expect(deliver).toHaveBeenCalledExactlyOnceWith([asked('a'), pushed('b')]);
+  expect(inbox.isResting()).toBe(false);
+});

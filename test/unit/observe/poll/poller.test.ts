@@ -73,7 +73,13 @@ describe('the poller', () => {
     starts = [];
     await vi.advanceTimersByTimeAsync(1000);
     expect(starts).toHaveLength(400);
-    expect(Math.max(...[...Map.groupBy(starts, (ms) => ms).values()].map(({ length }) => length))).toBe(100);
+    const mostWithin = (spanMs: number) =>
+      Math.max(
+        ...[...Map.groupBy(starts, (ms) => Math.floor(ms / spanMs)).values()].map(({ length }) => length),
+      );
+    expect(mostWithin(125)).toBe(100);
+    // Keys are read between the slices of a tick.
+    expect(mostWithin(1)).toBe(10);
   });
 
   it('reports how late the tasks are that succeeded before', async () => {
