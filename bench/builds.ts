@@ -107,7 +107,7 @@ export type Program = {
   readonly env?: Readonly<Record<string, string>>;
 };
 
-/** The lower bound for the cost of a console; see minimal.mjs. */
+/** The simplest program that polls and draws; see minimal.mjs. */
 export const minimalProgram = (configFile: string): Program => ({
   command: [process.execPath, join(import.meta.dirname, 'minimal.mjs'), configFile],
   ready: /200 in/u,

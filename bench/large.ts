@@ -29,6 +29,9 @@ const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: 
     await sleep(windowMs(20));
     const percent = ((cpuOf(session.pid) - before) * 100_000) / windowMs(20);
     await session.until(ready);
+    // A console that has fallen behind would use misleadingly little CPU.
+    if (/too slow|too busy|\d unknown/u.test(session.text()))
+      console.error(`bench: ${command[1]} does not keep up`);
     const childrenMemory = sum(
       treeOf(session.pid)
         .slice(1)

@@ -1,4 +1,4 @@
-// A lower bound for the cost of a program of this kind: undici polls the demo's HTTPS endpoints every 2 s, and
+// The simplest program of this kind: undici polls the demo's HTTPS endpoints every 2 s, and
 // unmodified Ink draws a full screen every 5 s and at each key.
 // There is no ssh and no diagnosis.
 // usage: NODE_ENV=production node bench/minimal.mjs DEMO_CONFIG
@@ -8,7 +8,7 @@ import { createElement as h, useState } from 'react';
 import { Client } from 'undici';
 import { parse } from 'yaml';
 
-const TIMEOUT_MS = 2000;
+const TIMEOUT_MS = 1500;
 
 const config = parse(readFileSync(process.argv[2], 'utf8'));
 const ca = readFileSync(config.tls.ca);
@@ -21,7 +21,7 @@ const endpoints = config.nodes.flatMap(({ name, ports }) =>
       path: port === '10250' ? '/healthz' : '/health',
       client: new Client(`https://127.0.0.1:${real}`, {
         connect: { ca, servername: name, timeout: TIMEOUT_MS },
-headersTimeout: TIMEOUT_MS,
+        headersTimeout: TIMEOUT_MS,
         keepAliveTimeout: 60_000,
       }),
     })),
@@ -62,11 +62,22 @@ const Screen = () => {
     else setView(Number(input));
   });
   const row = ({ name, result }, at) =>
-    h(Text, { key: name }, h(Text, { color: 'green' }, at === cursor ? '❯ ' : '● '), `${name} ${result} `.padEnd(110, '·'));
+    h(
+      Text,
+      { key: name },
+      h(Text, { color: 'green' }, at === cursor ? '❯ ' : '● '),
+      `${name} ${result} `.padEnd(110, '·'),
+    );
   const rows = (view === 1 ? endpoints : endpoints.toReversed()).slice(0, 35).map(row);
-  return h(Box, { flexDirection: 'column', borderStyle: 'round' }, h(Text, {}, lostNodes ? `${lostNodes} does not answer` : ' '), rows);
+  return h(
+    Box,
+    { flexDirection: 'column', borderStyle: 'round' },
+    h(Text, {}, lostNodes ? `${lostNodes} does not answer` : ' '),
+    rows,
+  );
 };
 
 const app = render(h(Screen), { incrementalRendering: true });
+setTimeout(() => endpoints.forEach(poll), 100);
 setInterval(() => endpoints.forEach(poll), 2000);
 setInterval(() => app.rerender(h(Screen)), 5000);

@@ -1,3 +1,5 @@
+/** Measures what an open console costs while nobody touches it, on the demo over ssh and HTTPS. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   healthyOn,

@@ -9,6 +9,7 @@ import { builtinTopology } from '../src/config/topology/builtin.ts';
 import type { Demo } from '../src/demo/start.ts';
 import { startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
+import { runsOn } from '../src/model/topology/graph.ts';
 import { type ProcessSession, repository } from '../test/e2e/driver.ts';
 import { commandOf, ending, healthyOn, SIZE, withConsole } from './builds.ts';
 import { median, tableLine } from './statistics.ts';
@@ -44,8 +45,10 @@ const FAULTS: readonly Fault[] = [
 const ROUND_MINUTES = (FAULTS.length * (FAULT_MS + RECOVERY_MS)) / 60_000;
 
 const repair = ({ world, advanceTo }: Demo): void => {
-  for (const { name, services } of world.nodes())
-    for (const service of services) world.request(name, 'start', `${service}.service`);
+  const { services, firstBoot } = builtinTopology();
+  for (const node of world.nodes())
+    for (const owner of [...services, ...firstBoot.steps])
+      if (runsOn(owner, node)) world.request(node.name, 'start', owner.unit);
   world.clearFaults();
   advanceTo(world.nowMs);
 };
@@ -62,7 +65,12 @@ const liveThrough = async (
   await session.until((screen) => !healthyOn(NODES).test(screen));
   for (const key of KEYS) await sleep(FAULT_MS / KEYS.length).then(() => session.type(key));
   repair(demo);
+  // The header may still warn of a fault that keeps returning, but every service in the tree must have recovered.
   await sleep(RECOVERY_MS);
+  await session.until(
+    (screen) => screen.match(/─[▸▾] \w+ +● ok/gu)?.length === builtinTopology().services.length,
+    300_000,
+  );
 };
 
 const readMemory = async (session: ProcessSession, file: string): Promise<NodeJS.MemoryUsage> => {

@@ -11,6 +11,7 @@ import { share } from '../model/share.ts';
 import { needsLogin, scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
+import type { ServiceName } from '../model/topology.ts';
 import { DOOR, type UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
@@ -23,7 +24,7 @@ const COMMAND_REST_MS = 2000;
 /** A healthy node usually answers its first check within this time, ms. */
 const FIRST_ANSWER_MS = 400;
 
-/** If more nodes than this are slow, the reason is probably on this side, and more checks would make it worse. */
+/** If more nodes than this are slow at once, the reason is probably on this side, and more checks would make it worse. */
 const SUSPECT_NODES_MAX = 10;
 
 /** The interval of a command whose result is confirmed. `hangs`: how often it has hung in a row. */
@@ -64,9 +65,16 @@ export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) 
     const result = probe(target, signal);
     const early = await waitAtMost(result, FIRST_ANSWER_MS, undefined, clock);
     const isSuspect = early.kind !== 'value' || (!early.value.ok && isUnreachable(early.value.failure.kind));
-    if (isSuspect && suspectNodes.size < SUSPECT_NODES_MAX && suspectNodes.add(target.node))
-      void pollNow(idsOn(target.node, ({ id }) => unpolled.has(id)));
+    if (!isSuspect || suspectNodes.has(target.node) || suspectNodes.size >= SUSPECT_NODES_MAX) return result;
+    suspectNodes.add(target.node);
+    void pollNow(idsOn(target.node, ({ id }) => unpolled.has(id))).then(() =>
+      suspectNodes.delete(target.node),
+    );
     return result;
+  };
+
+  const wakeService = (name: ServiceName): void => {
+    for (const { node, service } of targets) if (service === name) calm?.wake(node);
   };
 
   /** A member of a group wakes the other members too, so that the old and the new leader do not appear together. */
@@ -77,8 +85,7 @@ export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) 
   ): void => {
     if (isDeepStrictEqual(gistOf(before), gistOf(now))) return;
     calm?.wake(target.node);
-    if ((before?.raft ?? now?.raft) === undefined) return;
-    for (const { node, service } of targets) if (service === target.service) calm?.wake(node);
+    if ((before?.raft ?? now?.raft) !== undefined) wakeService(target.service);
   };
 
   /**
@@ -150,6 +157,8 @@ export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) 
         const isRoutine = count(result);
         observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
         if (!result.ok || !isInTime(result)) calm?.wake(target.node);
+        // The same firewall rule may be on every node, and calm nodes seldom try a new connection.
+        if (wasOk && !result.ok && result.failure.kind === 'only-old') wakeService(target.service);
         if (!isRoutine && wasOk !== undefined) wakeOnChange(target, verdictBefore, lastVerdict);
         if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
         if (result.ok || result.failure.kind !== 'unasked') {

@@ -43,6 +43,8 @@ type Job = NodeCollector['collectors'][number] & {
   lastRunMs: number;
   /** Whether its last run got an answer. */
   hasAnswered?: boolean;
+  /** Its last observation, which may not have reached the facts yet. */
+  reported?: Observation;
 };
 
 /**
@@ -112,6 +114,11 @@ export const collectorTasks = ({
   const isKnown = (observation: Observation): boolean =>
     'answer' in observation &&
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.answer);
+  const report = (job: Job, observation: Observation): void => {
+    if (isKnown(observation) && isKnown(job.reported ?? observation)) return;
+    job.reported = observation;
+    observe(observation, job.isRoutine?.(observation) === true && !isAwaited?.());
+  };
   const isFirst = (answer: Collected | undefined): boolean =>
     answer !== undefined && 'answer' in answer && !cluster().facts[answer.kind].has(answer.node);
   /** Runs a job once, for all callers that have come before. Resolves with whether it got an answer. */
@@ -132,7 +139,7 @@ export const collectorTasks = ({
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
       observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
     if (answer?.kind === 'view') for (const caller of callers) caller.data = answer.data;
-    else if (answer && !isKnown(answer)) observe(answer, job.isRoutine?.(answer) === true && !isAwaited?.());
+    else if (answer) report(job, answer);
     job.hasAnswered = answer !== undefined;
     return job.hasAnswered;
   };

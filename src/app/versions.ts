@@ -13,6 +13,7 @@ import { shellOn } from '../observe/systemd/shell.ts';
 import { readVersions } from '../observe/systemd/versions.ts';
 import type { AppState } from '../state/state.ts';
 import { topFrame } from '../state/state.ts';
+import { nodesOfOpenPage } from '../state/subjects.ts';
 import { isFilteringForUpdates } from '../state/versions.ts';
 import type { App } from './app.ts';
 
@@ -68,13 +69,19 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
     if (answer && !closing.signal.aborted && !isDeepStrictEqual(answer, versions?.get(node)))
       store.dispatch({ kind: 'loaded', data: { versions: new Map(versions).set(node, answer) } });
   };
-  const readAll = async ({ inventory }: AppState): Promise<void> => {
+  const dueMs = (state: AppState, node: NodeName): number => {
+    const snapshot = state.facts.units.get(node);
+    const last = readings.get(node);
+    if (last && snapshot) return last.atMs + intervalMs(state, snapshot, last);
+    return nodesOfOpenPage(state).includes(node) ? -1 : 0;
+  };
+  const readAll = async (state: AppState): Promise<void> => {
     isReading = true;
-    const oldestFirst = sortByScores(inventory.nodes, ({ name }) => [-(readings.get(name)?.atMs ?? 0)]);
-    for (const { name } of oldestFirst) await readIfDue(name);
+    for (const { name } of sortByScores(state.inventory.nodes, (node) => [-dueMs(state, node.name)]))
+      await readIfDue(name);
     isReading = false;
   };
-  // The store's clock ticks at least every five seconds. The first verdict and a boot need the nodes' time more.
+  // The store's clock ticks every few seconds. The first verdict and a boot need the nodes' time more.
   const unsubscribe = store.subscribe((state, before) => {
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
     if (isNewSecond && !isReading && !['unknown', 'starting'].includes(state.cluster.verdict))

@@ -88,18 +88,10 @@ const costOf = (
   ];
 };
 
-/** The causes that may be only the effect of a lost node. The loss is certain, so it makes the better headline. */
-const suspectedEffects = (findings: readonly Finding[]): ReadonlySet<FindingId> => {
-  const lostNodes = findings.flatMap(({ id, priority }) => (priority === 'node-lost' ? id : []));
-  return new Set(
-    findings.flatMap(({ id, suspects }) => (suspects?.some((one) => lostNodes.includes(one)) ? id : [])),
-  );
-};
-
 /** The numbers by which a finding is sorted; smaller comes first. */
 const sortKey = (
   finding: Finding,
-  { urgent, secondary }: Record<'urgent' | 'secondary', ReadonlySet<FindingId>>,
+  urgent: ReadonlySet<FindingId>,
   cluster: ClusterHealth,
 ): readonly number[] => {
   const { topology } = cluster;
@@ -115,13 +107,30 @@ const sortKey = (
     Number(causes.length > 0 && causes.every((cause) => isLoneJob(cause, cluster))),
     // A fault that hides all others comes first, and then one that may lose data for good.
     Math.min(priority, indexOf('quorum-lost')),
-    Number(finding.priority !== 'quorum-lost' && causes.some(({ id }) => secondary.has(id))),
     -Number(causes.some((cause) => urgent.has(cause.id) || detectorOf(cause).delaysCallers)),
     ...costOf(causes, cluster).map((count) => -count),
     priority,
     topology.capabilities.length > 0 ? 0 : -Math.max(0, ...levels),
     topology.services.findIndex(({ name }) => name === finding.services[0]),
   ];
+};
+
+/**
+ * If the first finding may be only the effect of a lost node, an outage that this loss has certainly caused takes its
+ * place as the headline. All others keep their order.
+ */
+const withLostHostFirst = (ranked: readonly Finding[]): readonly Finding[] => {
+  const [first] = ranked;
+  if (first === undefined || indexOf(first.priority) < indexOf('service-down')) return ranked;
+  const causeIds = causesOf(first).map(({ id }) => id);
+  const suspects = ranked.flatMap(({ id, suspects = [] }) => (causeIds.includes(id) ? suspects : []));
+  const isSuspectedNode = ({ id, priority }: Finding): boolean =>
+    priority === 'node-lost' && suspects.includes(id);
+  const outage = ranked.find(
+    ({ priority, causedBy }) =>
+      priority === 'service-down' && causedBy.length > 0 && causedBy.every(isSuspectedNode),
+  );
+  return outage === undefined ? ranked : [...new Set([outage, ...ranked])];
 };
 
 /** The findings, the most important first. Equal ones keep their order. */
@@ -132,8 +141,7 @@ export const rank = (findings: readonly Finding[], cluster: ClusterHealth): read
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
-  const secondary = suspectedEffects(findings);
-  return sortByScores(findings, (finding) =>
-    sortKey(finding, { urgent, secondary }, cluster).map((part) => -part),
+  return withLostHostFirst(
+    sortByScores(findings, (finding) => sortKey(finding, urgent, cluster).map((part) => -part)),
   );
 };

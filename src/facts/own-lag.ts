@@ -22,7 +22,7 @@ const POLLS_COUNTED = 4;
 /** The reported interval changes only when the real one differs from it by more than this factor. */
 const SAME_PACE = 1.5;
 
-/** Judgements are at most 5 s apart. A longer gap than this means that the process or its machine was suspended. */
+/** Judgements are at most 7 s apart. A longer gap than this means that the process or its machine was suspended. */
 const PAUSE_MS = 10_000;
 
 const slackFor = (lateMs: number): number =>

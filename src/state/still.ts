@@ -1,3 +1,5 @@
+/** Decides when a new state is not worth a frame. */
+
 import { oncePerCluster } from '../model/lookup.ts';
 import { isActivating, isStopping } from '../model/unit.ts';
 import { openRollouts } from './actions.ts';

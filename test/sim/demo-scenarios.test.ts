@@ -19,10 +19,10 @@ it('shows in quorum-loss that systemd has given up and that the obstacle was bri
 });
 
 it.each([
-  ['no-sudo', /refused .*sudo/u],
+  ['no-sudo', /may not run anything with sudo on node02/u],
   ['stuck-restart', /Restart chainfire on node03/u],
   ['missing-file', /ConditionPathExists/u],
-] as const)('has a hint in %s that leads to its confirmation', async (scenario, expected) => {
+] as const)('has a hint in %s that leads to its confirmation or refusal', async (scenario, expected) => {
   const { screen, world } = await openSimulated({ ...SMALL, scenario });
   await screen.until(HEALTHY);
   await screen.press(...palette(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));

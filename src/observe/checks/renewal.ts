@@ -8,10 +8,11 @@ const CALM_DETECTION_MS = 30_000;
 const POLL_MS = 2000;
 /** The mean time between two new connections, over all checks. Connections through ssh cost more. */
 const SPACING_MS = { direct: 50, ssh: 200 };
-/** The same for the checks of calm nodes. A TLS handshake costs as much as twenty requests. */
-const CALM_SPACING_MS = 300;
-/** That spacing never stretches a period beyond this mean, ms. */
-const CALM_PERIOD_MAX_MS = 200_000;
+/**
+ * The same for calm nodes, if there are many checks, because a TLS handshake costs far more than a request. It never
+ * stretches the mean period beyond `maxMs`.
+ */
+const CALM_SPACING = { fromChecks: 150, ms: 300, maxMs: 100_000 };
 /** The fractional parts of this number's multiples are spread evenly over [0, 1), however many there are. */
 const GOLDEN_RATIO = 0.618_034;
 
@@ -26,7 +27,8 @@ export const createPeriods = (isCalm?: IsCalm): ((target: CheckTarget) => number
     // A check with a long interval of its own would notice too late that a renewal is due.
     const calmMs =
       intervalMs === undefined && isCalm?.(node) ? CALM_DETECTION_MS - (fall + 0.5) * POLL_MS : 0;
-    const calmMeanMs = isCalm?.(node) ? Math.min(CALM_PERIOD_MAX_MS, shares.size * CALM_SPACING_MS) : 0;
+    const isStretched = shares.size >= CALM_SPACING.fromChecks && isCalm?.(node);
+    const calmMeanMs = isStretched ? Math.min(CALM_SPACING.maxMs, shares.size * CALM_SPACING.ms) : 0;
     const meanMs = Math.max(shares.size * SPACING_MS[via], calmMeanMs);
     return Math.max(RENEW_MS, calmMs, meanMs * (shares.get(id) ?? 1));
   };

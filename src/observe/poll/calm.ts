@@ -13,7 +13,7 @@ export type Calm = ReturnType<typeof createCalm>;
 
 /** `onWoken` is called when a calm node wakes, so that the caller can run the polls that were slowed down. */
 export const createCalm = (clock: Clock, nodeCount: number, onWoken: (node: NodeName) => void) => {
-  // The logins to a large cluster need all the time that there is.
+  // A large cluster starts calm, because its logins already keep this process busy.
   const startMs = nodeCount <= SMALL_CLUSTER ? clock.monotonic() : -Infinity;
   const wokenMs = new Map<NodeName, number>();
   const isCalm = (node: NodeName): boolean => clock.monotonic() - (wokenMs.get(node) ?? startMs) >= AWAKE_MS;

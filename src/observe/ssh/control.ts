@@ -10,6 +10,7 @@ import { type Inventory, type NodeName, THIS_HOST } from '../../model/inventory.
 import { canLogInAgain, needsPerson } from '../../model/lookup.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
 import type { Destination, SshEndpoint } from './argv.ts';
 import { askAll } from './ask.ts';
 import { CLOSING, NO_MASTER } from './connection.ts';
@@ -35,8 +36,6 @@ const COLD_CONNECTS = 8;
 const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
-/** How many nodes `needsPrompt` tries in a cluster that cannot be tried at once. */
-const SAMPLED_LOGINS = 3;
 /** In a small cluster, `needsPrompt` waits this long for the other logins after the first, ms. */
 const OTHER_LOGINS_MS = 1000;
 const CLOSE_MS = 900;
@@ -86,8 +85,9 @@ export type Links = {
   /** Connects to every node. Then prompts, one node at a time, for passwords and for unknown host keys. */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
   /**
-   * Tries the first few nodes without prompts, for at most `timeoutMs`. Resolves with true if ssh would prompt the
-   * operator for one of them. After a login has worked, the others get little more time, because their node may be lost.
+   * Tries to log in without prompts, for at most `timeoutMs`, and resolves with true if `preflight` may have to prompt.
+   * Of a large cluster, three nodes are tried. After one login has worked, the others get little or no more time,
+   * because their node may be lost.
    */
   readonly needsPrompt: (timeoutMs: number, signal: AbortSignal) => Promise<boolean>;
   /** Connects to every node in the background, without prompts. No further login begins within `afterMs`. */
@@ -260,13 +260,15 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
       return states();
     },
     needsPrompt: async (timeoutMs, signal) => {
-      const isSmall = links.size <= COLD_CONNECTS;
-      const tried = [...links.values()].slice(0, isSmall ? undefined : SAMPLED_LOGINS);
+      const isSmall = links.size <= SMALL_CLUSTER;
+      const sample = [0, Math.floor(links.size / 2), links.size - 1];
+      const tried = [...links.values()].filter((_, index) => isSmall || sample.includes(index));
       const firstLogin = Promise.withResolvers<void>();
       const all = Promise.all(tried.map(async ({ login }) => (await login.ready()) ?? firstLogin.resolve()));
       const first = await waitAtMost(Promise.race([all, firstLogin.promise]), timeoutMs, signal);
       if (isSmall && first.kind === 'value') await waitAtMost(all, OTHER_LOGINS_MS, signal);
-      return logins().some((login) => needsPerson(login.state()));
+      const isUndecided = !isSmall && tried.every(({ login }) => login.connection() === undefined);
+      return isUndecided || logins().some((login) => needsPerson(login.state()));
     },
     connectAll: (afterMs) => {
       if (afterMs > 0) headStart = pause(afterMs, closing.signal);

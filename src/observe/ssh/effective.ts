@@ -9,7 +9,9 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { type Destination, destinationArgv, SETTINGS_OF_8_7 } from './argv.ts';
 import { classifyConnection, noClient } from './classify.ts';
+import { CANCELLED } from './connection.ts';
 import { runProcess } from './run.ts';
+import { waitAtMost } from './wait.ts';
 
 const LIMITS = { timeoutMs: 5000, maxBytes: 64 * 1024 };
 
@@ -105,7 +107,7 @@ export const isIndirect = async (
 };
 
 /** The most queries that one shell runs. Fewer than `least` are not worth the shell. */
-const BATCH = { least: 10, most: 50 };
+const BATCH = { least: 10, most: 25 };
 const END_OF_OUTPUT = 'plasmatop:end';
 
 let openBatch:
@@ -146,8 +148,9 @@ export const effectiveSsh = async (
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<Effective> => {
-  const batched = await queryInBatch(destination, clock);
-  if (batched !== undefined) return { ok: true, ssh: batched };
+  const batched = await waitAtMost(queryInBatch(destination, clock), LIMITS.timeoutMs, signal);
+  if (batched.kind === 'aborted') return { ok: false, reason: CANCELLED.detail, failure: CANCELLED };
+  if (batched.kind === 'value' && batched.value) return { ok: true, ssh: batched.value };
   const ran = await runProcess('ssh', effectiveArgv(destination), { ...LIMITS, clock, signal });
   const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };

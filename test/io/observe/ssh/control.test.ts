@@ -589,3 +589,29 @@ describe('preflight and close', () => {
     await waitFor(() => expect(sshProcessesUsing(runtimeDir)).toEqual([]));
   });
 });
+
+describe('the logins to a large cluster', () => {
+  const linksTo = async (options?: SshServerOptions): Promise<Links> => {
+    const nodes = Array.from({ length: 12 }, (_, at) => ({ name: `n${at}`, target: 'node01' }));
+    const ssh = settings((await serve(options)).configFile);
+    const links = createLinks({ nodes, ssh, runtimeDir: runtime(), clock: systemClock, onState: () => {} });
+    cleanups.push(() => links.close());
+    return links;
+  };
+  const countIn = (links: Links, wanted: LinkState['state']): number =>
+    [...links.states().values()].filter(({ state }) => state === wanted).length;
+  const { signal } = new AbortController();
+
+  it('begin with three nodes, and continue in the background', async () => {
+    const links = await linksTo();
+    expect(await links.needsPrompt(60_000, signal)).toBe(false);
+    expect(countIn(links, 'none')).toBe(9);
+    links.connectAll(10);
+    expect(countIn(links, 'none')).toBe(0);
+    await waitFor(() => expect(countIn(links, 'up')).toBe(12));
+  });
+
+  it('need a prompt if those three are refused', async () => {
+    expect(await (await linksTo({ wrongKey: true })).needsPrompt(60_000, signal)).toBe(true);
+  });
+});

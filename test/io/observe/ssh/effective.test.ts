@@ -59,3 +59,13 @@ describe('the effective ssh configuration', () => {
     expect(parseEffective('')).toBeUndefined();
   });
 });
+
+it('gives each of many simultaneous queries its own answer, also if one of them fails', async () => {
+  const ports = Array.from({ length: 40 }, (_, at) => (at === 7 ? "it's wrong" : 2000 + at));
+  const answers = await Promise.all(
+    ports.map((port) =>
+      effectiveSsh({ target: 'far', configFile: '/dev/null', options: [`Port=${port}`] }, systemClock),
+    ),
+  );
+  expect(answers.map((answer) => (answer.ok ? answer.ssh.port : "it's wrong"))).toEqual(ports);
+});

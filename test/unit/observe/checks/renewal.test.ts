@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { createPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, target } from './target.ts';
 
-const periodsOf = (checks: number): readonly number[] => {
-  const periodOf = createPeriods();
+const periodsOf = (checks: number, isCalm = false): readonly number[] => {
+  const periodOf = createPeriods(() => isCalm);
   const all = Array.from({ length: checks }, (_, at) => target(80, jsonSpec(), { id: `svc@node${at}#web` }));
   all.forEach(periodOf);
   return all.map(periodOf);
@@ -14,4 +14,9 @@ it('gives a small cluster the shortest period, and a large one about 20 connecti
   const periods = periodsOf(10_000);
   expect(periods.reduce((rate, ms) => rate + 1000 / ms, 0)).toBeCloseTo(22, 0);
   expect(new Set(periods.map((ms) => Math.round(ms / 1000))).size).toBeGreaterThan(400);
+});
+
+it('stretches the periods of calm nodes only if there are many checks, and to at most 150 s', () => {
+  expect(new Set(periodsOf(149, true))).toEqual(new Set([25_000]));
+  expect(Math.max(...periodsOf(1500, true))).toBeCloseTo(150_000, -3);
 });
