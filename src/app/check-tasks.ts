@@ -15,7 +15,6 @@ import type { ServiceName } from '../model/topology.ts';
 import { DOOR, type UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { PollTaskOptions } from './poll-options.ts';
 
 /** An action requests polls every second. A command check pauses at least this long between its runs. */
@@ -24,8 +23,8 @@ const COMMAND_REST_MS = 2000;
 /** A healthy node usually answers its first check within this time, ms. */
 const FIRST_ANSWER_MS = 400;
 
-/** If more nodes than this are slow at once, the reason is probably on this side, and more checks would make it worse. */
-const SUSPECT_NODES_MAX = 10;
+/** If more nodes than this take longer, the reason is probably on this side, so only a timeout counts from then on. */
+const SLOW_NODES_MAX = 10;
 
 /** The interval of a command whose result is confirmed. `hangs`: how often it has hung in a row. */
 const commandPaceMs = (intervalMs: number, last: ProbeResult | undefined, hangs: number): number => {
@@ -54,22 +53,21 @@ export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) 
   const targets = expectedTargets(topology, inventory);
   const commands = targets.filter(({ spec }) => spec.kind === 'command');
   const byNode = Map.groupBy(targets, ({ node }) => node);
-  const suspectNodes = new Set<NodeName>();
+  const slowNodes = new Set<NodeName>();
   const unpolled = new Set(targets.map(({ id }) => id));
   const restsUntilMs = new Map<string, number>();
   const idsOn = (node: NodeName, isWanted: (target: CheckTarget) => boolean): readonly string[] =>
     (byNode.get(node) ?? []).filter(isWanted).map(({ id }) => id);
 
-  /** A node counts as lost only when all its checks are silent. So if one gets no answer, the others do not wait their turn. */
+  const runUnpolled = (node: NodeName): void => void pollNow(idsOn(node, ({ id }) => unpolled.has(id)));
+
+  /** A node counts as lost only when all its checks are silent. So if one is silent, the others do not wait their turn. */
   const probeFirst: Prober['probe'] = async (target, signal) => {
-    const result = probe(target, signal);
-    const early = await waitAtMost(result, FIRST_ANSWER_MS, undefined, clock);
-    const isSuspect = early.kind !== 'value' || (!early.value.ok && isUnreachable(early.value.failure.kind));
-    if (!isSuspect || suspectNodes.has(target.node) || suspectNodes.size >= SUSPECT_NODES_MAX) return result;
-    suspectNodes.add(target.node);
-    void pollNow(idsOn(target.node, ({ id }) => unpolled.has(id))).then(() =>
-      suspectNodes.delete(target.node),
-    );
+    const cancel = clock.afterServed(FIRST_ANSWER_MS, () => {
+      if (slowNodes.add(target.node).size <= SLOW_NODES_MAX) runUnpolled(target.node);
+    });
+    const result = await probe(target, signal).finally(cancel);
+    if (!result.ok && isUnreachable(result.failure.kind)) runUnpolled(target.node);
     return result;
   };
 

@@ -1,3 +1,4 @@
+/** Defines the incidents that the demo can play, as data: an initial state and a timeline of faults. */
 import type { NodeName } from '../../model/inventory.ts';
 import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';

@@ -1,3 +1,9 @@
+/**
+ * Detects services that pass their checks, but keep logging a new error. On its own, that is an anomaly: the header no
+ * longer says "healthy", but nothing turns yellow. It is a fault only if the unit has also crashed or its usual log
+ * lines have stopped.
+ */
+
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';

@@ -135,6 +135,8 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
   const explained = async (direct: ProbeResult, attempt: Attempt, probe: Probe): Promise<ProbeResult> => {
     const { target, route, isSilentThere } = attempt;
     const isDropped = !direct.ok && direct.failure.kind === 'timeout';
+    // The login to a lost node never ends, and waiting for it would delay the verdict by another timeout.
+    if (route.state().state === 'connecting') return direct;
     if (!isDropped || isSilentThere || !(await isOnlyBlockedPort(target, route))) return direct;
     attempt.isSilentThere = !(await overSsh(target, probe)).ok;
     return attempt.isSilentThere ? direct : onlyLocal(direct, target);
