@@ -2,6 +2,8 @@
  * Collects the state of the backends of a node's load balancers from the journal. The first query searches the whole
  * run of the unit, because a server that is down was logged only once. Later queries read only the new entries.
  */
+
+import { NOTHING_PUSHED } from '../../facts/pushed-events.ts';
 import {
   addBalancerEntry,
   type BalancerLog,
@@ -12,6 +14,7 @@ import {
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { isBackendTable } from '../../model/checks/kinds.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { type CollectorRun, defineCollector } from './collector.ts';
 import { runJournalctl } from './journal-query.ts';
@@ -33,7 +36,24 @@ const INCOMPLETE = {
 };
 
 /** `askedMs` is when the last query began, monotonic ms. `cursor` identifies the newest entry that was added. */
-type Reader = { readonly log: BalancerLog; askedMs?: number; cursor?: unknown };
+type Reader = { readonly log: BalancerLog; askedMs?: number; cursor?: unknown; feed?: FeedPosition };
+
+/** The time of the unit's newest line in the journal feed, and how many lines the feed had dropped until then. */
+type FeedPosition = { readonly atMs: number; readonly dropped: number };
+
+/** The journal is queried at least this often, whatever the feed shows, ms. */
+const MAX_PAUSE_MS = 30_000;
+
+/** True if the journal feed has delivered every line of the unit since the last call, and all of them are requests. */
+const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, reader: Reader): boolean => {
+  const { feeds, logs, logsDropped: dropped } = cluster?.facts.pushed.get(node.name) ?? NOTHING_PUSHED;
+  const lines = logs.get(unit) ?? [];
+  const before = reader.feed;
+  reader.feed = feeds.journal?.state === 'live' ? { atMs: lines.at(-1)?.atMs ?? 0, dropped } : undefined;
+  if (before === undefined || before.dropped !== reader.feed?.dropped) return false;
+  const added = lines.filter(({ atMs }) => atMs > before.atMs);
+  return added.length < lines.length && !added.some(({ text }) => /^\[?\w+\]? /u.test(text));
+};
 
 /** The command for the entries of one run. journald has an index for these fields, so requests in syslog cost nothing. */
 export const backendsCommand = (invocation: string, withinMs: number): readonly string[] => {
@@ -98,8 +118,13 @@ export const backendsCollector = defineCollector({
     state.readers = new Map(balancers.map(({ invocation, reader }) => [invocation, reader]));
     const readings = [];
     for (const { unit, invocation, reader, hasTable } of balancers) {
-      const trouble = await readNewEntries(run, invocation, reader);
+      // Each query starts a journalctl on the node, so it is skipped while it could find nothing.
+      const isCurrent =
+        hasOnlyNewRequests(run, unit, reader) &&
+        clock.monotonic() - (reader.askedMs ?? -Infinity) < MAX_PAUSE_MS;
+      const trouble = isCurrent ? undefined : await readNewEntries(run, invocation, reader);
       if (trouble !== undefined) {
+        reader.feed = undefined;
         // The earlier state is not reported, because the line that ends it may have been missed.
         if (!hasTable) shell.cannotSee({ why: trouble.detail, remedy: trouble.remedy });
         continue;
