@@ -99,7 +99,7 @@ const asStream = async (
 };
 
 /** The longest head start is enough for the checks of a lost node to time out twice. */
-const HEAD_START = { perNodeMs: 25, maxMs: 4500 };
+const HEAD_START = { perNodeMs: 80, maxMs: 4500 };
 
 /** How long the logins to a large cluster wait for the first direct checks, which they would slow down, ms. */
 const headStartMs = ({ facts }: AppState): number => {

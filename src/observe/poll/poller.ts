@@ -46,6 +46,8 @@ export const STOP_GRACE_MS = 500;
 export const BACKOFF_CAP_MS = 15_000;
 /** Time between the starts of tasks that are due at once, ms: each may need a TLS handshake. */
 const SPACING_MS = 5;
+/** The same for first runs while this process is busy. */
+const SLOWEST_SPACING_MS = 15;
 /** At most this many routine tasks start in one turn of the event loop, so that a key does not wait for a whole tick. */
 const TASKS_PER_SLICE = 10;
 const JITTER = 0.1;
@@ -152,12 +154,15 @@ export const createPoller = (options: PollerOptions) => {
     if (queued.size > 0) cancelSlice = clock.after(1, launchSlice);
   };
 
-  /** First runs begin one by one. After a delay they do not catch up, so that their handshakes leave time for keys. */
-  const launchFirstRun = (): void => {
-    const [entry] = neverRun;
-    if (entry === undefined) return;
-    launch(entry);
-    cancelFirstRuns = clock.after(SPACING_MS, launchFirstRun);
+  /** First runs begin one by one. After a delay they catch up only a little, so that their handshakes leave time for keys. */
+  const launchFirstRuns = (count = 1): void => {
+    for (const entry of neverRun.values().take(count)) launch(entry);
+    if (neverRun.size === 0) return;
+    const sinceMs = clock.monotonic();
+    cancelFirstRuns = clock.after(SPACING_MS, () => {
+      const overdue = Math.ceil((clock.monotonic() - sinceMs) / SLOWEST_SPACING_MS);
+      launchFirstRuns(Math.min(TASKS_PER_SLICE, overdue));
+    });
   };
 
   const launch = (entry: Entry): void => {
@@ -221,7 +226,7 @@ export const createPoller = (options: PollerOptions) => {
         entries.set(task.id, entry);
         if (task.intervalMs !== Infinity) neverRun.add(entry);
       }
-      cancelFirstRuns = clock.after(0, launchFirstRun);
+      cancelFirstRuns = clock.after(0, launchFirstRuns);
     },
     /** Aborts running tasks for good. Resolves when they have ended, at the latest after `STOP_GRACE_MS`. */
     stop: () => {

@@ -82,6 +82,18 @@ describe('the poller', () => {
     expect(mostWithin(1)).toBe(10);
   });
 
+  it('starts first runs in slices while its timers fire late', async () => {
+    const all = Array.from({ length: 100 }, (_, at) => counted(`${at}`, forever));
+    const after: typeof systemClock.after = (ms, then) =>
+      systemClock.after(ms === STOP_GRACE_MS ? ms : 200, then);
+    poll(
+      all.map(({ task }) => task),
+      { clock: { ...systemClock, after } },
+    ).start();
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(all.filter(({ seen }) => seen.runs > 0)).toHaveLength(1 + 4 * 10);
+  });
+
   it('reports how late the tasks are that succeeded before', async () => {
     let isLate = false;
     const looks = {
