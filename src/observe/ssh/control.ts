@@ -4,7 +4,6 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import PQueue from 'p-queue';
 import type { Clock } from '../../lib/clock.ts';
-import { pause } from '../../lib/pause.ts';
 import { makeProcessDirectory } from '../../lib/process-alive.ts';
 import { type Inventory, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { canLogInAgain, needsPerson } from '../../model/lookup.ts';
@@ -90,7 +89,10 @@ export type Links = {
    * because their node may be lost.
    */
   readonly needsPrompt: (timeoutMs: number, signal: AbortSignal) => Promise<boolean>;
-  /** Connects to every node in the background, without prompts. No further login begins within `afterMs`. */
+  /**
+   * Connects to every node in the background, without prompts. No further login begins within `afterMs`, which like the
+   * timeout of a check counts only the time in which this process could run.
+   */
   readonly connectAll: (afterMs: number) => void;
   /** Retries the logins that need the operator. ssh prompts on the terminal, only once for a shared jump host. */
   readonly logIn: (person: Person) => Promise<void>;
@@ -271,7 +273,7 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
       return isUndecided || logins().some((login) => needsPerson(login.state()));
     },
     connectAll: (afterMs) => {
-      if (afterMs > 0) headStart = pause(afterMs, closing.signal);
+      if (afterMs > 0) headStart = waitAtMost(new Promise(() => {}), afterMs, closing.signal, clock);
       for (const { login } of links.values()) void login.ready();
     },
     logIn: (person) => untilAborted(person.signal, () => ask(person, canLogInAgain)),
