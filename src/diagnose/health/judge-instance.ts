@@ -136,6 +136,12 @@ const verdictIfEnding = (
     : plainVerdict('degraded', stopping(unit, validSnapshot, nowMs));
 };
 
+/** A check may tolerate more failures than usual. It still confirms another check's silence after the usual number. */
+const keepsSilent = ({ checks, options }: InstanceInput, { state }: JudgedCheck): boolean => {
+  const { failuresInRow = 0, lastAnswer } = checks.get(state.id) ?? {};
+  return state.reason?.kind === 'failing' && lastAnswer === undefined && failuresInRow >= options.fall;
+};
+
 /**
  * Combines the checks into one verdict: `ok` if all pass, and `degraded` if some answer while others fail or answer
  * wrongly. If none passes, systemd's state of the unit decides, and the instance is `down` if systemd sees nothing
@@ -181,7 +187,9 @@ const judgeChecksAndUnit = (
     );
   }
   if (unitVerdict !== undefined) return unitVerdict;
-  const pending = results.find((check) => check.status === 'pending');
+  const pending = results.find(
+    (check) => check.status === 'pending' && !(silent.length > 0 && keepsSilent(input, check)),
+  );
   if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
   const mayBeSymptom = silent.every((check) => check.mayBeSymptom);
   return { ...plainVerdict('down', silent[0]?.state.reason), mayBeSymptom };
