@@ -12,7 +12,7 @@ import {
 } from '../../diagnose/health/diagnostics.ts';
 import { kindOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { Diagnostics, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
+import type { Connection, Diagnostics, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, nodeByName } from '../../model/lookup.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
@@ -64,13 +64,14 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
           port: spec.port,
           // A name server needs its port for both TCP and UDP.
           protocol: spec.kind === 'dns' ? undefined : protocol,
+          isChecked: true,
           isOuter: protocol === 'tcp' && spec.host !== '127.0.0.1',
         }
       : [];
   });
   return [
     ...checked,
-    ...ports.map((one) => ({ port: one.port, protocol: one.protocol, isOuter: false })),
+    ...ports.map((one) => ({ port: one.port, protocol: one.protocol, isChecked: false, isOuter: false })),
   ].map((one) => ({
     ...one,
     port: nodeByName(inventory, node)?.ports.get(one.port) ?? one.port,
@@ -84,14 +85,58 @@ const addressOf = (node: NodeName, { inventory, facts }: Cluster): string | unde
   return own.includes(address) ? address : isIP(address) === 0 && own.length === 1 ? own[0] : undefined;
 };
 
-/** The endpoints to connect to: one port of the instance itself, and for each partner one port and its sshd. */
-const endpointsOf = (instance: InstanceState, cluster: Cluster) =>
+/** `path` is `HOST/PORT`. An endpoint with `ifUnreachable` is tried only if that other path cannot be reached. */
+type Endpoint = {
+  readonly service: string;
+  readonly node: NodeName;
+  readonly port: number;
+  readonly path: string;
+  readonly ifUnreachable?: string;
+};
+
+/**
+ * The endpoints to connect to: one port of the instance itself, and for each partner one port and its sshd. A port
+ * that no check uses may log an error for each connection, so it is tried only if the sshd cannot be reached.
+ */
+const endpointsOf = (instance: InstanceState, cluster: Cluster): readonly Endpoint[] =>
   (isUp(instance.unit) ? [instance, ...partnersOf(instance, cluster)] : []).flatMap((to) => {
     const host = addressOf(to.node, cluster);
-    const { port } = portsOn(to, cluster).find((one) => one.isOuter) ?? {};
-    const ports = host && port ? [port, ...(to === instance ? [] : [SSH_PORT])] : [];
-    return ports.map((one) => ({ service: to.service, node: to.node, port: one, path: `${host}/${one}` }));
+    if (host === undefined) return [];
+    const at = (port: number): Endpoint => ({
+      service: to.service,
+      node: to.node,
+      port,
+      path: `${host}/${port}`,
+    });
+    const ports = portsOn(to, cluster);
+    const checked = ports.find((one) => one.isOuter);
+    if (to === instance) return checked ? [at(checked.port)] : [];
+    const sshd = at(SSH_PORT);
+    if (checked) return [at(checked.port), sshd];
+    // A service that is checked on loopback may not listen for other nodes at all.
+    const listed = ports.some((one) => one.isChecked)
+      ? undefined
+      : ports.find((one) => one.protocol === 'tcp');
+    return listed ? [{ ...at(listed.port), ifUnreachable: sshd.path }, sshd] : [];
   });
+
+const isUnreached = (end: Connection | undefined): boolean => end === 'silent' || end === 'no-route';
+
+/** Makes the node connect to the endpoints, and resolves with the result for each path that was tried. */
+const connectTo = async (
+  shell: CollectorRun['shell'],
+  endpoints: readonly Endpoint[],
+): Promise<ReadonlyMap<string, Connection>> => {
+  const tryAll = async (chosen: readonly Endpoint[]) => {
+    const paths = [...new Set(chosen.map(({ path }) => path))].slice(0, ENDPOINTS_TRIED);
+    return new Map(paths.length === 0 ? [] : await tryEndpoints(shell, paths));
+  };
+  const first = await tryAll(endpoints.filter((one) => one.ifUnreachable === undefined));
+  const second = await tryAll(
+    endpoints.filter(({ ifUnreachable }) => ifUnreachable && isUnreached(first.get(ifUnreachable))),
+  );
+  return new Map([...first, ...second]);
+};
 
 const earlierEnd = (instance: InstanceState, to: { node: NodeName; port: number }, cluster: Cluster) =>
   unitDiagnosticsOf(instance, cluster)?.tries.find(({ node, port }) => node === to.node && port === to.port)
@@ -113,17 +158,14 @@ const askDiagnostics = async (
     namesToResolve.map((node) => hostNameOf(cluster, node)),
   );
   // A server logs each connection that sends nothing, and MySQL blocks a host after a hundred of them.
-  const mustTry = (one: InstanceState, end = ''): boolean =>
-    !isSettled(one) || ['silent', 'no-route'].includes(end);
-  const paths = new Set(
-    failing.flatMap((one) =>
-      endpointsOf(one, cluster).flatMap((to) => (mustTry(one, earlierEnd(one, to, cluster)) ? to.path : [])),
-    ),
+  const endpoints = failing.flatMap((one) =>
+    endpointsOf(one, cluster).flatMap((to) => {
+      // Only a new attempt can show that the connection works again.
+      if (isUnreached(earlierEnd(one, to, cluster))) return { ...to, ifUnreachable: undefined };
+      return isSettled(one) ? [] : to;
+    }),
   );
-  const [{ ran, parts }, ends] = await Promise.all([
-    shell.parts(asked),
-    paths.size === 0 ? undefined : tryEndpoints(shell, [...paths].slice(0, ENDPOINTS_TRIED)),
-  ]);
+  const [{ ran, parts }, ends] = await Promise.all([shell.parts(asked), connectTo(shell, endpoints)]);
   if (!ran.ok) return undefined;
   const resolved: Readonly<Record<string, Lines>> = parts;
   const resolves = (index: number): boolean => resolved[`item${index}`]?.some((line) => line !== '') === true;
@@ -152,8 +194,8 @@ const askDiagnostics = async (
         ...(otherSocket && ownSockets?.length === 0 && { otherPort: otherSocket.port }),
         tasks: used === undefined || limit === undefined ? undefined : { used, limit },
         files: files(unit?.mainPid ?? 0),
-        tries: endpointsOf(instance, cluster).flatMap(({ path, ...to }) => {
-          const end = ends?.get(path) ?? earlierEnd(instance, to, cluster);
+        tries: endpointsOf(instance, cluster).flatMap(({ path, ifUnreachable: _, ...to }) => {
+          const end = ends.get(path) ?? earlierEnd(instance, to, cluster);
           return end === undefined ? [] : { ...to, end };
         }),
       };
