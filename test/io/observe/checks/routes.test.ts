@@ -13,6 +13,7 @@ import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import type { KnownRoutes } from '../../../../src/observe/checks/routes.ts';
+import { createRoutes } from '../../../../src/observe/checks/routes.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -289,6 +290,27 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     );
     await ask(port, { node: 'node02', id: 'svc@node02#port' });
     expect(await filtered()).toMatchObject({ failure: { kind: 'only-local' } });
+  });
+
+  it('reports a timeout without waiting for a login that is still in progress', async () => {
+    const silentSshd = await open();
+    const { links } = await linksOf([`Port=${silentSshd}`]);
+    void links.link('node01')?.run(['true'], { timeoutMs: 5000 });
+    await expect.poll(() => links.link('node01')?.state().state).toBe('connecting');
+    const check = createRoutes(new WeakMap(), links.link, systemClock);
+    const routes: CheckTarget['via'][] = [];
+    const probe = async ({ node, via }: CheckTarget): Promise<ProbeResult> => {
+      routes.push(via);
+      const timing = { atMs: 0, phases: { totalMs: 0 } };
+      return node === 'node02'
+        ? { ...timing, ok: true, answer: { kind: 'tcp' } }
+        : { ...timing, ok: false, failure: { kind: 'timeout', detail: '' } };
+    };
+
+    for (const node of ['node02', 'node01', 'node01'])
+      await check(target(2380, tcp, { node, id: `svc@${node}#port` }), probe, new AbortController().signal);
+
+    expect(routes).toEqual([undefined, undefined, undefined]);
   });
 
   it('gets no check over ssh for a port that only it keeps closed to this host', async () => {
