@@ -98,6 +98,8 @@ const endOfFix = (operator: Operator): string | undefined => {
 export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
   session.type('F');
   await pass(READING_MS);
+  // The console rejects a yes until it has checked the nodes, which takes longer while discovery runs.
+  await session.until((screen) => !screen.includes('Ctrl-Y waits'), DECISION_MS);
   const [, name] = /Type (\S+) to continue/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
