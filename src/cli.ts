@@ -31,21 +31,27 @@ let onCrash = crash;
 process.on('uncaughtException', (error) => onCrash(error));
 
 /** Aborted to end the running command. The first reason sets the exit code. */
-const stop = new AbortController();
+const stopController = new AbortController();
 let stopCode: number | undefined;
-const end = (code: number): void => {
+const stopCommand = (code: number): void => {
   stopCode ??= code;
-  stop.abort();
+  stopController.abort();
 };
 
+/** By the shell's convention, the exit code after a signal is this plus the signal's number. */
+const SIGNAL_EXIT_BASE = 128;
+/** The exit code of sysexits.h for an internal error. */
+const EX_SOFTWARE = 70;
+const SIGHUP = 1;
 const SIGINT = 2;
 const SIGPIPE = 13;
+const SIGTERM = 15;
 /** The exit code to use when the reader of stdout closes the pipe. */
 let brokenPipeCode = 0;
 
 let onInterrupt: (() => void) | undefined;
-const interrupted = (): void => {
-  if (onInterrupt === undefined) end(128 + SIGINT);
+const handleInterrupt = (): void => {
+  if (onInterrupt === undefined) stopCommand(SIGNAL_EXIT_BASE + SIGINT);
   else onInterrupt();
 };
 
@@ -54,39 +60,35 @@ const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr }
 
 const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
-  if (command.answersByExitCode) brokenPipeCode = 128 + SIGPIPE;
-  process.on('SIGINT', interrupted);
-  for (const [signal, number] of [
-    ['SIGTERM', 15],
-    ['SIGHUP', 1],
-  ] as const) {
-    process.on(signal, () => end(128 + number));
-  }
+  if (command.answersByExitCode) brokenPipeCode = SIGNAL_EXIT_BASE + SIGPIPE;
+  process.on('SIGINT', handleInterrupt);
+  process.on('SIGTERM', () => stopCommand(SIGNAL_EXIT_BASE + SIGTERM));
+  process.on('SIGHUP', () => stopCommand(SIGNAL_EXIT_BASE + SIGHUP));
   return {
     ...environment,
     stdin: process.stdin,
     clock: systemClock,
     random: Math.random,
-    stopped: stop.signal,
+    stopped: stopController.signal,
     takeCrashes: (handler) => {
       onCrash = handler ?? crash;
     },
     takeInterrupts: (handler) => {
       onInterrupt = handler;
       // SIGQUIT is caught only while a handler is set. Otherwise it ends the process at once, as by default.
-      if (handler === undefined) process.off('SIGQUIT', interrupted);
-      else process.on('SIGQUIT', interrupted);
+      if (handler === undefined) process.off('SIGQUIT', handleInterrupt);
+      else process.on('SIGQUIT', handleInterrupt);
     },
   };
 };
 
 /** The time allowed for a clean shutdown, which closes connections and removes directories. */
-const ORDERLY_MS = 2000;
+const SHUTDOWN_MS = 2000;
 // A closed pipe or terminal (`plasmatop | head -1`) is not an error. The command still shuts down cleanly, because
 // exiting at once would leave the connections to all nodes and their sockets behind.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  end(error.code === 'EPIPE' || error.code === 'EIO' ? brokenPipeCode : 70);
-  setTimeout(() => process.exit(stopCode), ORDERLY_MS).unref();
+  stopCommand(error.code === 'EPIPE' || error.code === 'EIO' ? brokenPipeCode : EX_SOFTWARE);
+  setTimeout(() => process.exit(stopCode), SHUTDOWN_MS).unref();
 });
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});
@@ -95,5 +97,5 @@ runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, beg
   const code = stopCode ?? commandCode;
   // Pipes are written asynchronously: exit once all output is written, or after a while if a full pipe is not read.
   process.stdout.write('', () => process.exit(code));
-  setTimeout(() => process.exit(code), ORDERLY_MS);
+  setTimeout(() => process.exit(code), SHUTDOWN_MS);
 }, crash);

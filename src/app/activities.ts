@@ -17,19 +17,21 @@ const [FIRST_PAUSE_MS, PAUSE_MS] = [1000, 3000];
 export const serveActivities = (app: App): (() => void) => {
   const { store } = app;
   const readers = new Map<NodeName, AbortController>();
-  const answers = new Map<NodeName, NodeActivity | string>();
-  const publish = (): void => store.dispatch({ kind: 'loaded', data: { activities: new Map(answers) } });
+  /** A string is the reason why the node could not be read. */
+  const activityByNode = new Map<NodeName, NodeActivity | string>();
+  const publish = (): void =>
+    store.dispatch({ kind: 'loaded', data: { activities: new Map(activityByNode) } });
 
-  const read = async (node: NodeName, signal: AbortSignal): Promise<void> => {
+  const pollActivity = async (node: NodeName, signal: AbortSignal): Promise<void> => {
     let counters: Counters | undefined;
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = PAUSE_MS) {
-      const link = isLinkUp(store.getState(), node) ? app.links?.link(node) : undefined;
-      const answer = await (link
-        ? readActivity(shellOn(lowPriority(link), { signal }), counters)
+      const connection = isLinkUp(store.getState(), node) ? app.links?.link(node) : undefined;
+      const result = await (connection
+        ? readActivity(shellOn(lowPriority(connection), { signal }), counters)
         : 'no ssh connection');
       if (signal.aborted) return;
-      counters = typeof answer === 'string' ? undefined : answer.counters;
-      answers.set(node, typeof answer === 'string' ? answer : answer.activity);
+      counters = typeof result === 'string' ? undefined : result.counters;
+      activityByNode.set(node, typeof result === 'string' ? result : result.activity);
       if (!store.getState().held) publish();
       await pause(pauseMs, signal);
     }
@@ -39,13 +41,13 @@ export const serveActivities = (app: App): (() => void) => {
       if (nodes.includes(node)) continue;
       reader.abort();
       readers.delete(node);
-      answers.delete(node);
+      activityByNode.delete(node);
       queueMicrotask(publish);
     }
-    for (const node of nodes.filter((one) => !readers.has(one))) {
+    for (const node of nodes.filter((name) => !readers.has(name))) {
       const reader = new AbortController();
       readers.set(node, reader);
-      void read(node, reader.signal);
+      void pollActivity(node, reader.signal);
     }
   };
   const unsubscribe = store.subscribe((state) => {

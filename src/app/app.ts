@@ -40,7 +40,7 @@ import { createLoadMeter } from './own-load.ts';
 import { type ClusterSession, createSession } from './session.ts';
 
 const TICK_MS = 1000;
-const CHANGED = 'the new configuration is now in effect';
+const CONFIG_APPLIED_NOTICE = 'the new configuration is now in effect';
 
 export type AppOptions = {
   readonly config: Config;
@@ -58,7 +58,7 @@ export type AppOptions = {
   readonly askPassword?: AskPassword;
   /** Called with all observations, after the store has received them. */
   readonly onObserved?: (observations: readonly Observation[]) => void;
-  /** Called after each new judgement, with what was observed, the state before and the state after. */
+  /** Called after each new evaluation, with what was observed, the state before and the state after. */
   readonly onMoment?: (observations: readonly Observation[], before: AppState, after: AppState) => void;
 };
 
@@ -94,23 +94,32 @@ export type App = Pick<
 
 /** Creates everything, but starts nothing yet. */
 export const createApp = (options: AppOptions): App => {
-  const { config: first, clock, random, source, runtimeDir, onObserved, onMoment, askPassword } = options;
+  const {
+    config: initialConfig,
+    clock,
+    random,
+    source,
+    runtimeDir,
+    onObserved,
+    onMoment,
+    askPassword,
+  } = options;
   const { network = systemNetwork } = options;
   const password = createSudoPassword(askPassword ?? (async () => undefined));
-  let config = first;
+  let config = initialConfig;
   /** A valid configuration that is applied as soon as nothing blocks it. */
-  let pending: Config | undefined;
-  let notice = CHANGED;
-  const moreUnits: MoreUnit[] = [];
+  let pendingConfig: Config | undefined;
+  let nextAppliedNotice = CONFIG_APPLIED_NOTICE;
+  const extraUnits: MoreUnit[] = [];
   /** The problems of the files as they are now, if they are invalid. */
   let invalidStatus: ConfigStatus | undefined;
   const listeners = new Set<(config: Config) => void>();
   const gate: Policy = {
     get readOnly() {
-      return config.readOnly || pending?.readOnly === true;
+      return config.readOnly || pendingConfig?.readOnly === true;
     },
     get needsReason() {
-      return config.audit.reason || pending?.audit.reason === true;
+      return config.audit.reason || pendingConfig?.audit.reason === true;
     },
   };
   const store = createAppStore({
@@ -126,10 +135,10 @@ export const createApp = (options: AppOptions): App => {
   );
 
   // The state does not change before start(), so that whoever subscribes until then misses nothing.
-  const load = options.ignoresOwnLoad ? undefined : createLoadMeter(clock, () => session.behindMs());
-  const judgeNow = (all: readonly Observation[]): readonly Observation[] => {
+  const measureLoad = options.ignoresOwnLoad ? undefined : createLoadMeter(clock, () => session.behindMs());
+  const evaluateNow = (batch: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
-    const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load?.() });
+    const observations = dispatchObserved(store, batch, { nowMs: clock.now(), load: measureLoad?.() });
     onMoment?.(observations, before, store.getState());
     // All nodes are polled only at the first pause: a starved process pauses repeatedly, and polls would add load.
     const isPaused = ({ options }: AppState): boolean => options.lag?.pausedMs !== undefined;
@@ -139,38 +148,38 @@ export const createApp = (options: AppOptions): App => {
   const inbox = createInbox({
     clock,
     isLarge: () => config.inventory.nodes.length > SMALL_CLUSTER,
-    deliver: (all) => {
-      const observations = judgeNow(all);
-      noteFailedChecks(observations);
+    deliver: (batch) => {
+      const observations = evaluateNow(batch);
+      logFailedChecks(observations);
       onObserved?.(observations);
     },
   });
-  const onLink = (node: NodeName, link: LinkState): void => {
-    inbox.observe({ kind: 'link', node, link }, isVainRetry(store.getState().cluster, node, link));
+  const onConnectionState = (node: NodeName, link: LinkState): void => {
+    inbox.observe({ kind: 'link', node, link }, isRetryOfLostNode(store.getState().cluster, node, link));
     session.onLink(node, link);
     logs.onLink(node, link);
   };
-  const openLinks = (of: Config): Links | undefined =>
-    of.ssh.enabled
+  const openConnections = (forConfig: Config): Links | undefined =>
+    forConfig.ssh.enabled
       ? network.createLinks({
-          nodes: linkNodes(of.inventory),
-          ssh: of.ssh,
+          nodes: linkNodes(forConfig.inventory),
+          ssh: forConfig.ssh,
           runtimeDir,
           clock,
-          onState: onLink,
+          onState: onConnectionState,
         })
       : undefined;
-  let links = openLinks(config);
+  let links = openConnections(config);
   /** The journal lines that the facts already contain. Like the facts, they are kept when a new session begins. */
   const seenLines = new Map<NodeName, SeenLines>();
-  const seen = (node: NodeName): SeenLines => {
+  const seenLinesOn = (node: NodeName): SeenLines => {
     const lines = seenLines.get(node) ?? createSeenLines();
     seenLines.set(node, lines);
     return lines;
   };
   const knownRoutes: KnownRoutes = new WeakMap();
   const collectorMemories: CollectorMemories = new WeakMap();
-  const caches = { knownRoutes, collectorMemories, seen };
+  const caches = { knownRoutes, collectorMemories, seen: seenLinesOn };
   const newSession = (): ClusterSession =>
     createSession({ config, gate, store, inbox, links, network, ...caches, clock, random, password });
   let session = newSession();
@@ -190,20 +199,20 @@ export const createApp = (options: AppOptions): App => {
   let watchesUnresolved = false;
   /** Parts of earlier configurations that are still shutting down. */
   const shutdowns = new Set<Promise<unknown>>();
-  const trackShutdown = (ending: Promise<unknown> | undefined): void => {
-    if (ending === undefined) return;
-    const tracked: Promise<unknown> = ending.finally(() => shutdowns.delete(tracked));
-    shutdowns.add(tracked);
+  const trackShutdown = (shutdown: Promise<unknown> | undefined): void => {
+    if (shutdown === undefined) return;
+    const trackedShutdown: Promise<unknown> = shutdown.finally(() => shutdowns.delete(trackedShutdown));
+    shutdowns.add(trackedShutdown);
   };
 
   /** Keeps the connections of unchanged nodes: some were opened with a password that would have to be typed again. */
-  const reconnect = (before: Config): void => {
-    if (links !== undefined && config.ssh.enabled && isSameSsh(before, config)) {
+  const reconnect = (previous: Config): void => {
+    if (links !== undefined && config.ssh.enabled && isSameSsh(previous, config)) {
       links.update(linkNodes(config.inventory));
       return;
     }
     trackShutdown(links?.close());
-    links = openLinks(config);
+    links = openConnections(config);
   };
 
   const dispatchConfig = (): void => {
@@ -212,30 +221,33 @@ export const createApp = (options: AppOptions): App => {
     store.dispatch({ kind: 'configured', topology, inventory, options, mode: modeOf(config, source, gate) });
   };
 
-  const apply = (next: Config): void => {
-    const before = config;
-    pending = undefined;
-    // Equal parts keep their identity, so that the state is judged again only for what has changed.
-    const isSamePlaces = isDeepStrictEqual(placesOf(before), placesOf(next));
-    config = isSamePlaces ? { ...next, topology: before.topology, inventory: before.inventory } : next;
-    const isSameSession = isDeepStrictEqual(sessionPartOf(before), sessionPartOf(config));
+  const replaceSession = (previous: Config): void => {
+    const keptNodes = stayingNodes({ before: previous.inventory.nodes, now: config.inventory.nodes });
+    for (const name of seenLines.keys()) if (!keptNodes.has(name)) seenLines.delete(name);
+    session = newSession();
+    const hasStarted = stopTicking !== undefined;
+    if (hasStarted) session.start();
+    if (watchesUnresolved) session.watchUnresolved();
+    logs.rebind();
+  };
+
+  const applyConfig = (next: Config): void => {
+    const previous = config;
+    pendingConfig = undefined;
+    // Equal parts keep their identity, so that the state is evaluated again only for what has changed.
+    const isSameCluster = isDeepStrictEqual(clusterPartOf(previous), clusterPartOf(next));
+    config = isSameCluster ? { ...next, topology: previous.topology, inventory: previous.inventory } : next;
+    const isSameSession = isDeepStrictEqual(sessionPartOf(previous), sessionPartOf(config));
     if (!isSameSession) {
       trackShutdown(session.stop());
-      reconnect(before);
+      reconnect(previous);
       // Delivers what the previous session observed before the facts change to the new configuration.
       inbox.flush();
     }
     dispatchConfig();
-    if (!isSameSession) {
-      const staying = stayingNodes({ before: before.inventory.nodes, now: config.inventory.nodes });
-      for (const name of seenLines.keys()) if (!staying.has(name)) seenLines.delete(name);
-      session = newSession();
-      if (stopTicking !== undefined) session.start();
-      if (watchesUnresolved) session.watchUnresolved();
-      logs.rebind();
-    }
+    if (!isSameSession) replaceSession(previous);
     setConfigStatus(invalidStatus);
-    store.dispatch({ kind: 'notice', text: notice, tone: 'info' });
+    store.dispatch({ kind: 'notice', text: nextAppliedNotice, tone: 'info' });
     for (const listener of listeners) listener(config);
   };
 
@@ -243,11 +255,12 @@ export const createApp = (options: AppOptions): App => {
     if (!isDeepStrictEqual(store.getState().config, update))
       store.dispatch({ kind: 'loaded', data: { config: update } });
   };
+  /** Returns `holds` if the newest valid configuration is now in effect, and `waits` if something still blocks it. */
   const applyPending = (): Extract<Reloaded, 'holds' | 'waits'> => {
-    if (pending === undefined) return 'holds';
+    if (pendingConfig === undefined) return 'holds';
     const until = reloadBlocker(store.getState(), session);
     if (until === undefined) {
-      apply(pending);
+      applyConfig(pendingConfig);
       return 'holds';
     }
     setConfigStatus(invalidStatus ?? { kind: 'waiting', until });
@@ -255,28 +268,28 @@ export const createApp = (options: AppOptions): App => {
   };
   // Deferred, so that the event that removed the obstacle is processed completely first.
   const unsubscribePending = store.subscribe(() => {
-    if (pending !== undefined) setImmediate(applyPending);
+    if (pendingConfig !== undefined) setImmediate(applyPending);
   });
 
   /** A session that is replaced during the call returns no data, so the call is repeated on the new session. */
-  const collect: App['collect'] = async (...given) => {
-    const asked = session;
-    const data = await asked.collect(...given);
-    return asked === session ? data : collect(...given);
+  const collect: App['collect'] = async (...args) => {
+    const queriedSession = session;
+    const data = await queriedSession.collect(...args);
+    return queriedSession === session ? data : collect(...args);
   };
 
-  const reload = (loaded: LoadedConfig, appliedNotice = CHANGED): Reloaded => {
-    notice = appliedNotice;
+  const reload = (loaded: LoadedConfig, appliedNotice = CONFIG_APPLIED_NOTICE): Reloaded => {
+    nextAppliedNotice = appliedNotice;
     invalidStatus = loaded.ok ? undefined : { kind: 'bad', problems: loaded.problems };
     // An invalid file does not discard a valid configuration that is still waiting, above all not its restrictions.
     if (loaded.ok) {
-      const next = moreUnits.reduce(withUnit, loaded.config);
-      pending = isDeepStrictEqual(next, config) ? undefined : next;
+      const next = extraUnits.reduce(withUnit, loaded.config);
+      pendingConfig = isDeepStrictEqual(next, config) ? undefined : next;
     }
     // Restrictions on actions apply from now on, even if the rest has to wait.
     dispatchConfig();
-    if (pending === undefined) setConfigStatus(invalidStatus);
-    const outcome = pending === undefined ? 'unchanged' : applyPending();
+    if (pendingConfig === undefined) setConfigStatus(invalidStatus);
+    const outcome = pendingConfig === undefined ? 'unchanged' : applyPending();
     return invalidStatus === undefined ? outcome : 'bad';
   };
 
@@ -306,16 +319,16 @@ export const createApp = (options: AppOptions): App => {
       const tick = (): void => {
         if (inbox.isResting() || canSkipTick(store.getState(), clock.now())) return;
         // A delivery of waiting observations also updates the time, so no tick is needed then.
-        if (!inbox.flush()) judgeNow([]);
+        if (!inbox.flush()) evaluateNow([]);
       };
       stopTicking = clock.every(TICK_MS, tick);
     },
     config: () => config,
     reload,
-    watchUnit: (more) => {
-      moreUnits.push(more);
-      notice = `${more.unit} is watched now`;
-      pending = withUnit(pending ?? config, more);
+    watchUnit: (extraUnit) => {
+      extraUnits.push(extraUnit);
+      nextAppliedNotice = `${extraUnit.unit} is watched now`;
+      pendingConfig = withUnit(pendingConfig ?? config, extraUnit);
       return applyPending();
     },
     onConfigured: (listener) => {
@@ -330,20 +343,20 @@ export const createApp = (options: AppOptions): App => {
     askAbout: (plans) => session.askAbout(plans),
     collect,
     stop: async () => {
-      pending = undefined;
+      pendingConfig = undefined;
       unsubscribePending();
       inbox.stop();
       logs.close();
       stopTicking?.();
       unsubscribe();
-      const [unfinished] = await Promise.all([session.stop(links?.close), ...shutdowns]);
-      return unfinished;
+      const [unfinishedActions] = await Promise.all([session.stop(links?.close), ...shutdowns]);
+      return unfinishedActions;
     },
   };
 };
 
 /** Whether this is only one more attempt to connect to a node that is known to be lost. */
-const isVainRetry = (cluster: Cluster, node: NodeName, link: LinkState): boolean =>
+const isRetryOfLostNode = (cluster: Cluster, node: NodeName, link: LinkState): boolean =>
   isOutOfReach(cluster, node) &&
   isSshSilent(cluster.facts.links.get(node)) &&
   (link.state === 'connecting' || isSshSilent(link));
@@ -357,30 +370,31 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   banner: config.ui.banner,
   ...(config.hint !== undefined && { hint: config.hint }),
   ...(config.isFleet ? { isFleet: true } : {}),
-  ...unrecordedBecause(config),
+  ...noRecordingReason(config),
 });
 
 /** The reason why the console has no recording to show, if it has none. */
-const unrecordedBecause = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'> => {
+const noRecordingReason = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'> => {
   if (isFleet) return { unrecorded: 'only Prometheus has the history of these nodes' };
   return record.enabled ? {} : { unrecorded: 'recording is off: recordHours is 0 in the configuration' };
 };
 
-const placesOf = ({ topology, inventory }: Config) => ({ topology, inventory });
+const clusterPartOf = ({ topology, inventory }: Config) => ({ topology, inventory });
 
 /** The parts of the configuration whose change needs a new session. The display and the policy adapt without one. */
-const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...rest }: Config) => rest;
+const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...settings }: Config) => settings;
 
-const isSameSsh = (one: Config, other: Config): boolean => {
-  const settings = ({ ssh: { sudo, sudoAsks, follow, checkRights, ...rest } }: Config) => rest;
-  return isDeepStrictEqual(settings(one), settings(other));
+const isSameSsh = (previous: Config, next: Config): boolean => {
+  const connectionSettings = ({ ssh: { sudo, sudoAsks, follow, checkRights, ...settings } }: Config) =>
+    settings;
+  return isDeepStrictEqual(connectionSettings(previous), connectionSettings(next));
 };
 
 /** Writes failed checks to the debug log, without the detail, which may quote the service's response. */
-const noteFailedChecks = (observations: readonly Observation[]): void => {
-  for (const one of observations) {
-    if (one.kind !== 'probe' || one.result.ok) continue;
-    const { check, result } = one;
+const logFailedChecks = (observations: readonly Observation[]): void => {
+  for (const observation of observations) {
+    if (observation.kind !== 'probe' || observation.result.ok) continue;
+    const { check, result } = observation;
     debugNote(() => ({
       what: 'check failed',
       check,

@@ -9,19 +9,22 @@ import { MAX_MAINTENANCE_MS } from '../model/maintenance.ts';
 import type { Observation } from '../model/observation.ts';
 
 /**
- * Resolves with the observations that replace the `known` facts. If the file cannot be read, the problem is reported and
+ * Resolves with the observations that replace `currentFacts`. If the file cannot be read, the problem is reported and
  * there is no maintenance, so no fault is silenced.
  */
 export const readAuditFacts = async (
   config: Config,
   nowMs: number,
   report: (problem: string) => void,
-  known?: Pick<ClusterFacts, 'maintenance' | 'failedAttempts'>,
+  currentFacts?: Pick<ClusterFacts, 'maintenance' | 'failedAttempts'>,
 ): Promise<readonly Observation[]> => {
   const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
   if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
   return [
-    ...maintenanceObservations(maintenanceIn(entries, config), nowMs, known?.maintenance.keys()),
-    ...failedAttemptObservations(failedAttemptsIn(entries, config, nowMs), known?.failedAttempts.keys()),
+    ...maintenanceObservations(maintenanceIn(entries, config), nowMs, currentFacts?.maintenance.keys()),
+    ...failedAttemptObservations(
+      failedAttemptsIn(entries, config, nowMs),
+      currentFacts?.failedAttempts.keys(),
+    ),
   ];
 };

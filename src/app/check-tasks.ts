@@ -1,4 +1,8 @@
-/** Creates one polling task for each health check, and decides when a check runs early or less often. */
+/**
+ * Creates one polling task for each health check, and decides when a check runs early or less often. A node on which
+ * nothing has changed for a while is stable, and its secondary checks slow down. Waking the node restores the full
+ * rate.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
@@ -18,25 +22,32 @@ import type { PollTask } from '../observe/poll/poller.ts';
 import type { PollTaskOptions } from './poll-options.ts';
 
 /** An action requests polls every second. A command check pauses at least this long between its runs. */
-const COMMAND_REST_MS = 2000;
+const COMMAND_COOLDOWN_MS = 2000;
 
 /** A healthy node usually answers its first check within this time, ms. */
-const FIRST_ANSWER_MS = 400;
+const FIRST_RESPONSE_MS = 400;
 
-/** If more nodes than this take longer, the reason is probably on this side, so only a timeout counts from then on. */
+/** If more nodes than this take longer, the reason is probably on this host, so only a timeout counts from then on. */
 const SLOW_NODES_MAX = 10;
 
 /** The interval of a command whose result is confirmed. `hangs`: how often it has hung in a row. */
-const commandPaceMs = (intervalMs: number, last: ProbeResult | undefined, hangs: number): number => {
-  if (last === undefined || last.ok || last.failure.kind === 'not-run') return intervalMs;
+const commandIntervalMs = (
+  intervalMs: number,
+  lastResult: ProbeResult | undefined,
+  hangs: number,
+): number => {
+  if (lastResult === undefined || lastResult.ok || lastResult.failure.kind === 'not-run') return intervalMs;
   // The end of a fault must be seen soon, however long the interval is.
-  if (last.failure.kind !== 'hung') return Math.min(intervalMs, COMMAND_INTERVAL_MS);
+  if (lastResult.failure.kind !== 'hung') return Math.min(intervalMs, COMMAND_INTERVAL_MS);
   // Each run may leave a process that cannot be killed.
-  return Math.max(intervalMs, last.phases.totalMs + Math.min(COMMAND_REST_MS * 2 ** hangs, HUNG_PAUSE_MS));
+  return Math.max(
+    intervalMs,
+    lastResult.phases.totalMs + Math.min(COMMAND_COOLDOWN_MS * 2 ** hangs, HUNG_PAUSE_MS),
+  );
 };
 
-/** The parts of an answer whose change wakes a calm node. */
-const gistOf = (verdict: AnswerVerdict | undefined) => [
+/** The parts of a response whose change wakes a stable node. */
+const significantFields = (verdict: AnswerVerdict | undefined) => [
   verdict?.reason?.kind,
   verdict?.raft,
   verdict?.clusterSize,
@@ -46,25 +57,68 @@ const gistOf = (verdict: AnswerVerdict | undefined) => [
 const cheapestCheck = (targets: readonly CheckTarget[]): readonly CheckTarget[] =>
   targets.filter((target) => !needsLogin(target)).slice(0, 1);
 
+/** A summary of the results of one check so far. */
+type CheckHistory = {
+  readonly lastResult?: ProbeResult;
+  /** The meaning of the last response, if the check passed. It keeps its identity while the responses are equal. */
+  readonly verdict?: AnswerVerdict;
+  /** The length of the current run of passes, or of failures. */
+  readonly streak: number;
+  readonly hangsInRow: number;
+  /** How often the same failure, without a response, has been repeated. */
+  readonly repeatedFailures: number;
+  /** Until enough polls agree, a long interval is not used: after the start, and for a command after each change. */
+  readonly isConfirmed: boolean;
+};
+
+const EMPTY_HISTORY: CheckHistory = { streak: 0, hangsInRow: 0, repeatedFailures: 0, isConfirmed: false };
+
+const failureKind = (result: ProbeResult | undefined) =>
+  result?.ok === false ? result.failure.kind : undefined;
+
+const isTimelyPass = ({ spec }: CheckTarget, result: ProbeResult): boolean =>
+  result.ok && result.phases.totalMs <= (spec.slowMs ?? DEFAULT_SLOW_MS);
+
+const addResult = (
+  history: CheckHistory,
+  result: ProbeResult,
+  { spec }: CheckTarget,
+  failuresToConfirm: number,
+): CheckHistory => {
+  const { lastResult } = history;
+  const streak = lastResult?.ok === result.ok ? history.streak + 1 : 1;
+  const isSameFailure = !result.ok && failureKind(lastResult) === result.failure.kind && !result.answer;
+  const staysConfirmed = history.isConfirmed && spec.kind !== 'command';
+  return {
+    lastResult: result,
+    verdict: result.ok ? share(history.verdict, readAnswer(spec, result)) : undefined,
+    streak,
+    hangsInRow: failureKind(result) === 'hung' ? history.hangsInRow + 1 : 0,
+    repeatedFailures: isSameFailure ? history.repeatedFailures + 1 : 0,
+    isConfirmed: result.ok || streak >= failuresToConfirm || staysConfirmed,
+  };
+};
+
 /** The tasks of the checks, and the functions that run some of them early. */
-export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) => void) => {
+export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: NodeName) => void) => {
   const { config, probe, clock, observe, isAwaited, cluster, pollNow, calm } = options;
   const { topology, inventory, poll } = config;
   const targets = expectedTargets(topology, inventory);
-  const commands = targets.filter(({ spec }) => spec.kind === 'command');
-  const byNode = Map.groupBy(targets, ({ node }) => node);
+  const commandChecks = targets.filter(({ spec }) => spec.kind === 'command');
+  const targetsByNode = Map.groupBy(targets, ({ node }) => node);
   const slowNodes = new Set<NodeName>();
-  const unpolled = new Set(targets.map(({ id }) => id));
-  const restsUntilMs = new Map<string, number>();
+  const unpolledIds = new Set(targets.map(({ id }) => id));
+  const cooldownEndsMs = new Map<string, number>();
   const idsOn = (node: NodeName, isWanted: (target: CheckTarget) => boolean): readonly string[] =>
-    (byNode.get(node) ?? []).filter(isWanted).map(({ id }) => id);
+    (targetsByNode.get(node) ?? []).filter(isWanted).map(({ id }) => id);
 
-  const runUnpolled = (node: NodeName): void => void pollNow(idsOn(node, ({ id }) => unpolled.has(id)));
+  const runUnpolled = (node: NodeName): void => void pollNow(idsOn(node, ({ id }) => unpolledIds.has(id)));
 
   /** A node counts as lost only when all its checks are silent. So if one is silent, the others do not wait their turn. */
-  const probeFirst: Prober['probe'] = async (target, signal) => {
-    const cancel = clock.afterServed(FIRST_ANSWER_MS, () => {
-      if (slowNodes.add(target.node).size <= SLOW_NODES_MAX) runUnpolled(target.node);
+  const probeFirstTime: Prober['probe'] = async (target, signal) => {
+    const cancel = clock.afterServed(FIRST_RESPONSE_MS, () => {
+      slowNodes.add(target.node);
+      if (slowNodes.size <= SLOW_NODES_MAX) runUnpolled(target.node);
     });
     const result = await probe(target, signal).finally(cancel);
     if (!result.ok && isUnreachable(result.failure.kind)) runUnpolled(target.node);
@@ -78,109 +132,103 @@ export const checkTasks = (options: PollTaskOptions, onAnswer: (node: NodeName) 
   /** A member of a group wakes the other members too, so that the old and the new leader do not appear together. */
   const wakeOnChange = (
     target: CheckTarget,
-    before: AnswerVerdict | undefined,
-    now: AnswerVerdict | undefined,
+    previous: AnswerVerdict | undefined,
+    current: AnswerVerdict | undefined,
   ): void => {
-    if (isDeepStrictEqual(gistOf(before), gistOf(now))) return;
+    if (isDeepStrictEqual(significantFields(previous), significantFields(current))) return;
     calm?.wake(target.node);
-    if ((before?.raft ?? now?.raft) !== undefined) wakeService(target.service);
+    if ((previous?.raft ?? current?.raft) !== undefined) wakeService(target.service);
   };
 
   /**
    * Command checks run seldom. When a check begins or ceases to fail, the command checks that may show the cause run at
    * once: those on its node, and those of its dependencies on other nodes.
    */
-  const runCommandsFor = ({ id, node, service }: CheckTarget): void => {
-    const localCommands = commands.filter((one) => one.node === node);
+  const runRelatedCommandChecks = ({ id, node, service }: CheckTarget): void => {
+    const localCommands = commandChecks.filter((check) => check.node === node);
     const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
-    const remoteNeeds = needs.filter((name) => !localCommands.some((one) => one.service === name));
-    const due = [...localCommands, ...commands.filter((one) => remoteNeeds.includes(one.service))];
-    if (due.length > 0) void pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
+    const remoteNeeds = needs.filter((name) => !localCommands.some((check) => check.service === name));
+    const dueChecks = [
+      ...localCommands,
+      ...commandChecks.filter((check) => remoteNeeds.includes(check.service)),
+    ];
+    if (dueChecks.length > 0) void pollNow(dueChecks.flatMap((check) => (check.id === id ? [] : check.id)));
   };
+
+  /** Whether a failed check keeps its interval instead of backing off. */
+  const keepsInterval = (target: CheckTarget, result: ProbeResult & { ok: false }): boolean =>
+    // One such result can make a whole service count as down, so it must stay current.
+    target.service === DOOR ||
+    namedFault(readAnswer(target.spec, result).reason)?.refuses === true ||
+    // During a longer pause, the server would close the existing connection, the only proof that it still works.
+    result.failure.kind === 'only-old' ||
+    // The end of a start must be seen soon.
+    ['starting', 'late'].includes(cluster().instances.get(target.instance)?.verdict ?? '');
 
   const taskOf = (target: CheckTarget): PollTask => {
     const { spec } = target;
-    const { intervalMs, fall } = scheduleOf(spec, poll);
+    const { intervalMs, fall: failuresToConfirm } = scheduleOf(spec, poll);
     const isCommand = spec.kind === 'command';
-    let last: ProbeResult | undefined;
-    let lastVerdict: AnswerVerdict | undefined;
+    let history = EMPTY_HISTORY;
+    /** Whether the check passed when it was last sent; undefined before that. */
     let wasOk: boolean | undefined;
-    let hangs = 0;
-    /** How often a failure without an answer has been repeated. */
-    let repeats = 0;
-    let sameInRow = 0;
-    /** Until enough polls agree, a long interval is not used: after the start, and for a command after each change. */
-    let isConfirmed = false;
 
-    const isInTime = ({ phases }: ProbeResult): boolean => phases.totalMs <= (spec.slowMs ?? DEFAULT_SLOW_MS);
-    /** Counts a result. Returns whether it is routine: a timely pass with the same answer, or a known failure. */
-    const count = (result: ProbeResult): boolean => {
-      const [needed, verdictBefore] = [result.ok ? 1 : fall, lastVerdict];
-      sameInRow = last?.ok === result.ok ? sameInRow + 1 : 1;
-      isConfirmed = sameInRow >= needed || (isConfirmed && !isCommand);
-      hangs = !result.ok && result.failure.kind === 'hung' ? hangs + 1 : 0;
-      const isSameFailure =
-        !result.ok && last?.ok === false && last.failure.kind === result.failure.kind && !result.answer;
-      repeats = isSameFailure ? repeats + 1 : 0;
-      last = result;
-      lastVerdict = result.ok ? share(verdictBefore, readAnswer(spec, result)) : undefined;
-      return (
-        repeats > fall || (verdictBefore !== undefined && lastVerdict === verdictBefore && isInTime(result))
-      );
+    /** Reports a result, and wakes the nodes that it concerns. */
+    const reportResult = (result: ProbeResult): void => {
+      const previousVerdict = history.verdict;
+      history = addResult(history, result, target, failuresToConfirm);
+      const isKnownFailure = history.repeatedFailures > failuresToConfirm;
+      const isSameResponse = previousVerdict !== undefined && history.verdict === previousVerdict;
+      const isRoutine = isKnownFailure || (isSameResponse && isTimelyPass(target, result));
+      observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
+      if (!isTimelyPass(target, result)) calm?.wake(target.node);
+      // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
+      if (wasOk && failureKind(result) === 'only-old') wakeService(target.service);
+      if (!isRoutine && wasOk !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
     };
-    /** Whether a failed check keeps its interval instead of backing off. */
-    const keepsInterval = (result: ProbeResult & { ok: false }): boolean =>
-      // One such result can make a whole service count as down, so it must stay current.
-      target.service === DOOR ||
-      namedFault(readAnswer(spec, result).reason)?.refuses === true ||
-      // During a longer pause, the server would close the existing connection, the only proof that it still works.
-      result.failure.kind === 'only-old' ||
-      // The end of a start must be seen soon.
-      ['starting', 'late'].includes(cluster().instances.get(target.instance)?.verdict ?? '');
+
+    const triggerRelatedPolls = (result: ProbeResult): void => {
+      if (result.ok || !isUnreachable(result.failure.kind)) onNodeResponse(target.node);
+      if (failureKind(result) === 'unasked') return;
+      if (wasOk !== undefined && wasOk !== result.ok) runRelatedCommandChecks(target);
+      wasOk = result.ok;
+    };
+
     return {
       id: target.id,
       intervalMs,
-      patience: fall,
+      patience: failuresToConfirm,
       paceMs: () => {
-        if (!isConfirmed || (spec.isSecondary && !calm?.isCalm(target.node)))
-          return Math.min(intervalMs, poll.intervalMs);
-        return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;
+        const needsFullRate = !history.isConfirmed || (spec.isSecondary && !calm?.isCalm(target.node));
+        if (needsFullRate) return Math.min(intervalMs, poll.intervalMs);
+        return isCommand ? commandIntervalMs(intervalMs, history.lastResult, history.hangsInRow) : intervalMs;
       },
       run: async (signal) => {
-        if (isCommand) restsUntilMs.set(target.id, Number.POSITIVE_INFINITY);
-        const result = await (unpolled.delete(target.id) ? probeFirst : probe)(target, signal);
-        if (isCommand) restsUntilMs.set(target.id, clock.monotonic() + COMMAND_REST_MS);
+        if (isCommand) cooldownEndsMs.set(target.id, Number.POSITIVE_INFINITY);
+        const isFirstPoll = unpolledIds.delete(target.id);
+        const result = await (isFirstPoll ? probeFirstTime(target, signal) : probe(target, signal));
+        if (isCommand) cooldownEndsMs.set(target.id, clock.monotonic() + COMMAND_COOLDOWN_MS);
         if (signal.aborted) return false;
-        const verdictBefore = lastVerdict;
-        const isRoutine = count(result);
-        observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
-        if (!result.ok || !isInTime(result)) calm?.wake(target.node);
-        // The same firewall rule may be on every node, and calm nodes seldom try a new connection.
-        if (wasOk && !result.ok && result.failure.kind === 'only-old') wakeService(target.service);
-        if (!isRoutine && wasOk !== undefined) wakeOnChange(target, verdictBefore, lastVerdict);
-        if (result.ok || !isUnreachable(result.failure.kind)) onAnswer(target.node);
-        if (result.ok || result.failure.kind !== 'unasked') {
-          if (wasOk === !result.ok) runCommandsFor(target);
-          wasOk = result.ok;
-        }
-        return result.ok || keepsInterval(result);
+        reportResult(result);
+        triggerRelatedPolls(result);
+        return result.ok || keepsInterval(target, result);
       },
     };
   };
 
   return {
     /** One check of every node comes first, which finds a lost node early. */
-    all: [...new Set([...byNode.values().flatMap(cheapestCheck), ...targets])].map(taskOf),
+    all: [...new Set([...targetsByNode.values().flatMap(cheapestCheck), ...targets])].map(taskOf),
     checkCount: targets.length,
     mainChecksOn: (node: NodeName) =>
       idsOn(node, ({ spec }) => spec.intervalMs === undefined && spec.kind !== 'tcp'),
     secondaryChecksOn: (node: NodeName) => idsOn(node, ({ spec }) => spec.isSecondary === true),
     /** Returns the ids of a node's checks, except for commands that have just run. */
-    restedOn: (node: NodeName) => idsOn(node, ({ id }) => (restsUntilMs.get(id) ?? 0) <= clock.monotonic()),
+    restedOn: (node: NodeName) => idsOn(node, ({ id }) => (cooldownEndsMs.get(id) ?? 0) <= clock.monotonic()),
     /** Polls the checks of units that have just started or stopped, because their last results are outdated. */
     checkMoved: (node: NodeName, units: ReadonlySet<UnitName>): void => {
-      const here = topologyAt(config, node);
-      const services = new Set([...units].map((unit) => serviceByUnit(here, unit)?.name));
+      const nodeTopology = topologyAt(config, node);
+      const services = new Set([...units].map((unit) => serviceByUnit(nodeTopology, unit)?.name));
       void pollNow(idsOn(node, ({ service }) => services.has(service)));
     },
     /** Polls the failing checks of a node now, despite their backoff, because what they waited for may have happened. */

@@ -1,4 +1,8 @@
-/** Creates one polling task for each collector of each node, and runs collectors when their trigger fires. */
+/**
+ * Creates one polling task for each collector of each node. A collector reads one subject from a node, such as its
+ * disks. It runs on a schedule, or when a trigger fires, such as a login or a new fault. Fault collectors are those
+ * that gather evidence about a failure.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
@@ -22,34 +26,44 @@ import type { PollTaskOptions } from './poll-options.ts';
 /** The id of a collector's task. The task of the snapshot has the name `units`. */
 export const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
 
-/** A fault collector that gets no answer is retried this many times, once after each later snapshot. */
+/** A fault collector that gets no result is retried this many times, once after each later snapshot. */
 const RETRIES = 3;
 
 /** The shortest time between two runs of a fault collector that a daemon-reload or `againWhile` repeats. */
-const COLLECTOR_REST_MS = 15_000;
+const COLLECTOR_COOLDOWN_MS = 15_000;
 
-/** These triggers ask all nodes, so they share a queue. A confirmation asks few nodes, and bypasses it. */
+/** These triggers query all nodes, so they share a queue. A confirmation queries few nodes, and bypasses it. */
 const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past'];
 
-const VIEWS_AT_ONCE = 8;
+const VIEW_CONCURRENCY = 8;
+
+/** A call of `collect` that waits for the next run, which fills in `data`. */
+type WaitingCaller = { readonly trigger: Trigger; readonly request: CollectRequest; data?: ViewData };
+
+const mergeRequests = (callers: readonly WaitingCaller[]): CollectRequest => {
+  const requests = callers.map(({ request }) => request);
+  return Object.assign({}, ...requests, { plans: requests.flatMap(({ plans = [] }) => plans) });
+};
+
+/** A fault counts as new when this key changes. A recurring fault keeps its key. */
+const faultKey = ({ id, kind, where, rhythm }: Finding): string => (rhythm ? id : `${id} ${kind} ${where}`);
 
 /** A collector on one node, and the requests for its next run. */
-type Job = NodeCollector['collectors'][number] & {
+type CollectorState = NodeCollector['collectors'][number] & {
   readonly id: string;
-  /** The callers of `collect` that wait for the next run. Each gets the `data`. */
-  readonly callers: { readonly trigger: Trigger; readonly request: CollectRequest; data?: ViewData }[];
-  /** A run at `dueMs` or later, which stays pending until it has an answer or no retries are left. */
+  readonly callers: WaitingCaller[];
+  /** A run at `dueMs` or later, which stays pending until it has a result or no retries are left. */
   pending?: { readonly trigger: Trigger; readonly dueMs: number; readonly retries: number };
   lastRunMs: number;
-  /** Whether its last run got an answer. */
-  hasAnswered?: boolean;
+  /** Whether its last run got a result. */
+  hasResult?: boolean;
   /** Its last observation, which may not have reached the facts yet. */
-  reported?: Observation;
+  lastObservation?: Observation;
 };
 
 /**
  * Runs the collectors of a trigger on one node, and resolves when they have ended. Their observations go to the facts,
- * and other answers to the caller. A node that is not connected gives none. Never rejects.
+ * and other results to the caller. A node that is not connected gives none. Never rejects.
  */
 export type Collect = (node: NodeName, trigger: Trigger, request?: CollectRequest) => Promise<ViewData>;
 
@@ -63,122 +77,146 @@ export const collectorTasks = ({
   pollNow,
   calm,
 }: PollTaskOptions) => {
-  const jobs = new Map(
+  const collectorsByNode = new Map(
     nodes.map(({ node: { name: node }, collectors }) => [
       node,
       collectors.map(
-        (one): Job => ({ ...one, id: taskId(node, one.name), callers: [], lastRunMs: -Infinity }),
+        (definition): CollectorState => ({
+          ...definition,
+          id: taskId(node, definition.name),
+          callers: [],
+          lastRunMs: -Infinity,
+        }),
       ),
     ]),
   );
-  const jobsOn = (node: NodeName): readonly Job[] => jobs.get(node) ?? [];
-  const dueAt = (node: NodeName, trigger: Trigger) =>
-    jobsOn(node).filter((job) => job.dueAt?.includes(trigger));
-  const viewQueue = new PQueue({ concurrency: VIEWS_AT_ONCE });
-  /** The nodes whose pending jobs wait for the judgement of their first snapshot. */
-  const unjudged = new Set<NodeName>();
-  let knownFaults: ReadonlySet<string> = new Set();
+  const collectorsOn = (node: NodeName): readonly CollectorState[] => collectorsByNode.get(node) ?? [];
+  const triggeredCollectors = (node: NodeName, trigger: Trigger) =>
+    collectorsOn(node).filter((collector) => collector.dueAt?.includes(trigger));
+  const viewQueue = new PQueue({ concurrency: VIEW_CONCURRENCY });
+  /** The nodes whose pending collectors wait for the evaluation of their first snapshot. */
+  const nodesAwaitingSnapshot = new Set<NodeName>();
+  let knownFaultKeys: ReadonlySet<string> = new Set();
 
-  const makePending = (job: Job, trigger: Trigger): void => {
-    if (trigger !== 'fault' && trigger !== 'events' && job.pending) return;
-    const dueMs = trigger === 'reload' ? job.lastRunMs + COLLECTOR_REST_MS : -Infinity;
-    job.pending = { trigger, dueMs, retries: RETRIES };
+  const scheduleRun = (collector: CollectorState, trigger: Trigger): void => {
+    const replacesPendingRun = trigger === 'fault' || trigger === 'events';
+    if (collector.pending && !replacesPendingRun) return;
+    const dueMs = trigger === 'reload' ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
+    collector.pending = { trigger, dueMs, retries: RETRIES };
   };
   const runPending = (node: NodeName): void => {
-    const due = jobsOn(node).filter(({ pending }) => pending && pending.dueMs <= clock.monotonic());
-    if (due.length === 0) return;
-    if (cluster().facts.units.has(node)) void pollNow(due.map(({ id }) => id));
-    else unjudged.add(node);
+    const dueCollectors = collectorsOn(node).filter(
+      ({ pending }) => pending && pending.dueMs <= clock.monotonic(),
+    );
+    if (dueCollectors.length === 0) return;
+    if (cluster().facts.units.has(node)) void pollNow(dueCollectors.map(({ id }) => id));
+    else nodesAwaitingSnapshot.add(node);
   };
   /** Runs the collectors of a trigger on one node. Fault collectors wait for its first snapshot, and are retried. */
   const fire = (node: NodeName, trigger: Trigger): void => {
-    const due = dueAt(node, trigger);
-    void pollNow(due.filter((job) => !isAboutFault(job)).map(({ id }) => id));
-    for (const job of due.filter(isAboutFault)) makePending(job, trigger);
+    const dueCollectors = triggeredCollectors(node, trigger);
+    void pollNow(dueCollectors.filter((collector) => !isAboutFault(collector)).map(({ id }) => id));
+    for (const collector of dueCollectors.filter(isAboutFault)) scheduleRun(collector, trigger);
     runPending(node);
   };
   const collect: Collect = async (node, trigger, request = {}) => {
-    const answers = dueAt(node, trigger).map(async ({ id, callers, isNeededBy = () => true, maxWaitMs }) => {
-      const plans = request.plans?.filter(isNeededBy);
-      if (plans?.length === 0) return undefined;
-      const caller: Job['callers'][number] = { trigger, request: { ...request, plans } };
-      callers.push(caller);
-      const run = pollNow([id]);
-      await (maxWaitMs === undefined ? run : waitAtMost(run, maxWaitMs));
-      return caller.data;
-    });
-    return Object.assign({}, ...(await Promise.all(answers)));
+    const results = triggeredCollectors(node, trigger).map(
+      async ({ id, callers, isNeededBy = () => true, maxWaitMs }) => {
+        const plans = request.plans?.filter(isNeededBy);
+        if (plans?.length === 0) return undefined;
+        const caller: WaitingCaller = { trigger, request: { ...request, plans } };
+        callers.push(caller);
+        const run = pollNow([id]);
+        await (maxWaitMs === undefined ? run : waitAtMost(run, maxWaitMs));
+        return caller.data;
+      },
+    );
+    return Object.assign({}, ...(await Promise.all(results)));
   };
 
-  /** An answer that the facts already hold need not be judged or recorded. */
-  const isKnown = (observation: Observation): boolean =>
+  /** A result that the facts already hold need not be evaluated or recorded. */
+  const isInFacts = (observation: Observation): boolean =>
     'answer' in observation &&
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.answer);
-  const report = (job: Job, observation: Observation): void => {
-    if (isKnown(observation) && isKnown(job.reported ?? observation)) return;
-    job.reported = observation;
-    observe(observation, job.isRoutine?.(observation) === true && !isAwaited?.());
+  const report = (collector: CollectorState, observation: Observation): void => {
+    if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
+    collector.lastObservation = observation;
+    observe(observation, collector.isRoutine?.(observation) === true && !isAwaited?.());
   };
-  const isFirst = (answer: Collected | undefined): boolean =>
-    answer !== undefined && 'answer' in answer && !cluster().facts[answer.kind].has(answer.node);
-  /** Runs a job once, for all callers that have come before. Resolves with whether it got an answer. */
-  const runJob = async ({ node, blindSpots }: NodeCollector, job: Job, signal: AbortSignal) => {
-    const [pending, callers] = [job.pending, job.callers.splice(0)];
-    job.pending = undefined;
-    job.lastRunMs = clock.monotonic();
-    const requests = callers.map(({ request }) => request);
-    const request = Object.assign({}, ...requests, { plans: requests.flatMap(({ plans = [] }) => plans) });
-    const ask = async () => (signal.aborted ? undefined : job.ask(signal, request));
-    const isForView = [pending, ...callers].some((one) => one && VIEW_TRIGGERS.includes(one.trigger));
-    const answer = await (isForView ? viewQueue.add(ask) : ask());
-    if (job.feeds && isFirst(answer)) await pollNow([taskId(node.name, job.feeds)]);
+  const isFirstOfKind = (result: Collected | undefined): boolean =>
+    result !== undefined && 'answer' in result && !cluster().facts[result.kind].has(result.node);
+  /** Runs a collector once, for all callers that have come before. Resolves with whether it got a result. */
+  const runCollector = async (
+    { node, blindSpots }: NodeCollector,
+    collector: CollectorState,
+    signal: AbortSignal,
+  ) => {
+    const [pending, callers] = [collector.pending, collector.callers.splice(0)];
+    collector.pending = undefined;
+    collector.lastRunMs = clock.monotonic();
+    const request = mergeRequests(callers);
+    const read = async () => (signal.aborted ? undefined : collector.ask(signal, request));
+    const isForView = [pending, ...callers].some(
+      (requester) => requester && VIEW_TRIGGERS.includes(requester.trigger),
+    );
+    const result = await (isForView ? viewQueue.add(read) : read());
+    // `feeds` names a collector that reports data which this one has read. It must run before the first result is used.
+    if (collector.feeds && isFirstOfKind(result)) await pollNow([taskId(node.name, collector.feeds)]);
     if (signal.aborted) return false;
-    if (answer === undefined && pending?.retries)
-      job.pending ??= { ...pending, retries: pending.retries - 1 };
+    if (result === undefined && pending?.retries)
+      collector.pending ??= { ...pending, retries: pending.retries - 1 };
     const spots = blindSpots();
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
       observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
-    if (answer?.kind === 'view') for (const caller of callers) caller.data = answer.data;
-    else if (answer) report(job, answer);
-    job.hasAnswered = answer !== undefined;
-    return job.hasAnswered;
+    if (result?.kind === 'view') for (const caller of callers) caller.data = result.data;
+    else if (result) report(collector, result);
+    collector.hasResult = result !== undefined;
+    return collector.hasResult;
   };
 
+  const taskOf = (nodeCollector: NodeCollector, collector: CollectorState): PollTask => ({
+    id: collector.id,
+    intervalMs: collector.everyMs ?? Infinity,
+    paceMs: () => {
+      if (!calm?.isCalm(nodeCollector.node.name) || !collector.maySlowDown())
+        return collector.everyMs ?? Infinity;
+      return collector.changesRarely && collector.hasResult ? RARE_INTERVAL_MS : CALM_INTERVAL_MS;
+    },
+    run: (signal) => runCollector(nodeCollector, collector, signal),
+  });
+
   return {
-    all: nodes.flatMap((node) =>
-      jobsOn(node.node.name).map(
-        (job): PollTask => ({
-          id: job.id,
-          intervalMs: job.everyMs ?? Infinity,
-          paceMs: () => {
-            if (!calm?.isCalm(node.node.name) || !job.maySlowDown()) return job.everyMs ?? Infinity;
-            return job.changesRarely && job.hasAnswered ? RARE_INTERVAL_MS : CALM_INTERVAL_MS;
-          },
-          run: (signal) => runJob(node, job, signal),
-        }),
-      ),
+    all: nodes.flatMap((nodeCollector) =>
+      collectorsOn(nodeCollector.node.name).map((collector) => taskOf(nodeCollector, collector)),
     ),
     fire,
     collect,
-    slowedCollectorsOn: (node: NodeName) => jobsOn(node).flatMap((job) => (job.maySlowDown() ? job.id : [])),
+    slowedCollectorsOn: (node: NodeName) =>
+      collectorsOn(node).flatMap((collector) => (collector.maySlowDown() ? collector.id : [])),
     /** Runs the collectors that a new snapshot has made due. */
-    afterSnapshot: (context: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
-      for (const job of jobsOn(context.node.name)) {
-        if (job.isDue?.(now, before, context)) void pollNow([job.id]);
-        if (job.againWhile?.(cluster(), context.node)) makePending(job, 'reload');
+    afterSnapshot: (
+      nodeCollector: NodeCollector,
+      snapshot: NodeUnits,
+      previous: NodeUnits | undefined,
+    ): void => {
+      for (const collector of collectorsOn(nodeCollector.node.name)) {
+        if (collector.isDue?.(snapshot, previous, nodeCollector)) void pollNow([collector.id]);
+        if (collector.againWhile?.(cluster(), nodeCollector.node)) scheduleRun(collector, 'reload');
       }
-      runPending(context.node.name);
+      runPending(nodeCollector.node.name);
     },
-    /** Fires `fault` for each cause that is new, or has a new kind or place. Must be called after each judgement. */
+    /** Fires `fault` for each cause that is new, or has a new kind or place. Must be called after each evaluation. */
     fireOnFaults: (): void => {
-      const now = cluster();
-      const keyOf = ({ id, kind, where, rhythm }: Finding): string =>
-        rhythm ? id : `${id} ${kind} ${where}`;
-      const all = [...now.causes, ...now.warnings];
-      const added = all.filter((cause) => !knownFaults.has(keyOf(cause)));
-      knownFaults = new Set(all.map(keyOf));
-      for (const node of nodesToDiagnose(added, now)) fire(node, 'fault');
-      for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) runPending(node);
+      const currentCluster = cluster();
+      const faults = [...currentCluster.causes, ...currentCluster.warnings];
+      const newFaults = faults.filter((cause) => !knownFaultKeys.has(faultKey(cause)));
+      knownFaultKeys = new Set(faults.map(faultKey));
+      for (const node of nodesToDiagnose(newFaults, currentCluster)) fire(node, 'fault');
+      for (const node of nodesAwaitingSnapshot) {
+        if (!currentCluster.facts.units.has(node)) continue;
+        nodesAwaitingSnapshot.delete(node);
+        runPending(node);
+      }
     },
   };
 };

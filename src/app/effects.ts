@@ -57,9 +57,9 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
     'close-logs': () => logs.close(),
     'read-remote-page': async ({ request }) => {
       // Nodes that still wait for their turn are not asked for a page that is closed.
-      const whileOpen = (node: NodeName) =>
+      const connectionWhileOpen = (node: NodeName) =>
         isRemotePageOpen(store.getState(), request) ? links()?.link(node) : undefined;
-      const lines = await readPage(request, store.getState().cluster, whileOpen);
+      const lines = await readPage(request, store.getState().cluster, connectionWhileOpen);
       store.dispatch({ kind: 'remote-page', remotePage: { request, lines } });
     },
     'read-journals': () => session().collectEvents(),

@@ -7,7 +7,7 @@ import { targetName } from '../model/actions/action-name.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import { formatAge } from '../model/text/durations.ts';
 
-type Writing = {
+type WriteContext = {
   readonly gate: Policy;
   readonly audit: Pick<Audit, 'write'>;
   readonly cluster: string;
@@ -17,12 +17,12 @@ type Writing = {
 /** Writes one audit record for each scope. Resolves with the reason for a refusal or a write error, else undefined. */
 export const writeMaintenance = async (
   { scopes, forMs, reason }: MaintenanceRequest,
-  { gate, audit, cluster, nowMs }: Writing,
+  { gate, audit, cluster, nowMs }: WriteContext,
 ): Promise<string | undefined> => {
   const [objection] = policyObjections(gate, reason);
   if (objection !== undefined) return objection;
   for (const { target, runs, cause } of scopes) {
-    const written = await audit.write({
+    const result = await audit.write({
       phase: 'outcome',
       id: randomUUID(),
       ts: new Date(nowMs).toISOString(),
@@ -41,7 +41,7 @@ export const writeMaintenance = async (
       cause,
       before: runs && Object.fromEntries(runs),
     });
-    if (!written.ok) return `${written.problem}; ${written.remedy}`;
+    if (!result.ok) return `${result.problem}; ${result.remedy}`;
   }
   return undefined;
 };

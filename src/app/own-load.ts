@@ -1,14 +1,14 @@
-/** Measures how much this process is delayed by a busy host, in the form that the core needs. */
+/** Measures how much a busy host delays this process, so that late results are not blamed on the cluster. */
 
 import type { Clock } from '../lib/clock.ts';
 import type { OwnLoad } from '../model/cluster.ts';
 
 /** Shortest time between two readings. */
-const READING_MS = 900;
+const MIN_READING_INTERVAL_MS = 900;
 /** How many readings are averaged: a single long delay does not mean that the host is busy. */
-const READINGS = 6;
+const AVERAGED_READINGS = 6;
 /** Delays longer ago than this no longer count. */
-const LOST_MS = 30_000;
+const DELAY_WINDOW_MS = 30_000;
 
 type LoadSample = {
   readonly atMs: number;
@@ -20,7 +20,8 @@ type LoadSample = {
   readonly cpuShare: number;
 };
 
-const mean = (shares: readonly number[]): number => shares.reduce((sum, share) => sum + share, 0) / READINGS;
+const mean = (shares: readonly number[]): number =>
+  shares.reduce((sum, share) => sum + share, 0) / AVERAGED_READINGS;
 
 /**
  * Creates the meter, to be called once a second. `behindMs`: the poller's delay. `cpuMs`: the CPU time that this
@@ -31,30 +32,32 @@ export const createLoadMeter = (
   behindMs: () => number,
   cpuMs: () => number = () => process.cpuUsage().user / 1000 + process.cpuUsage().system / 1000,
 ): (() => OwnLoad) => {
-  const now = (): LoadSample => {
+  const takeReading = (): LoadSample => {
     const atMs = monotonic();
     return { atMs, lostMs: atMs - served(), cpuMs: cpuMs(), lateShare: 0, cpuShare: 0 };
   };
-  let readings: readonly LoadSample[] = [now()];
+  let readings: readonly LoadSample[] = [takeReading()];
   return () => {
-    const reading = now();
+    const reading = takeReading();
     const last = readings.at(-1) ?? reading;
     const elapsedMs = reading.atMs - last.atMs;
-    if (elapsedMs >= READING_MS) {
+    if (elapsedMs >= MIN_READING_INTERVAL_MS) {
       const lateShare = Math.min(1, (reading.lostMs - last.lostMs) / elapsedMs);
       const cpuShare = (reading.cpuMs - last.cpuMs) / elapsedMs;
-      const kept = readings.filter(
-        ({ atMs }, index) => index >= readings.length - READINGS || reading.atMs - atMs <= LOST_MS,
+      const keptReadings = readings.filter(
+        ({ atMs }, index) =>
+          index >= readings.length - AVERAGED_READINGS || reading.atMs - atMs <= DELAY_WINDOW_MS,
       );
-      readings = [...kept, { ...reading, lateShare, cpuShare }];
+      readings = [...keptReadings, { ...reading, lateShare, cpuShare }];
     }
-    const recent = readings.slice(-READINGS);
-    const before = readings.findLast(({ atMs }) => reading.atMs - atMs >= LOST_MS) ?? readings[0] ?? reading;
+    const recentReadings = readings.slice(-AVERAGED_READINGS);
+    const windowStart =
+      readings.findLast(({ atMs }) => reading.atMs - atMs >= DELAY_WINDOW_MS) ?? readings[0] ?? reading;
     return {
-      lateShare: mean(recent.map((one) => one.lateShare)),
-      lateMs: Math.max(0, reading.lostMs - before.lostMs),
+      lateShare: mean(recentReadings.map((sample) => sample.lateShare)),
+      lateMs: Math.max(0, reading.lostMs - windowStart.lostMs),
       behindMs: behindMs(),
-      cpuShare: mean(recent.map((one) => one.cpuShare)),
+      cpuShare: mean(recentReadings.map((sample) => sample.cpuShare)),
     };
   };
 };

@@ -1,4 +1,8 @@
-/** Polls the cluster once for a one-shot command such as `status`, with the tasks that the console repeats (polling.ts). */
+/**
+ * Polls the cluster once for a one-shot command such as `status`. It uses the tasks that the console repeats
+ * (polling.ts), but runs them in a fixed order: the checks and systemd first, then the diagnostics of faulty nodes.
+ * `fall` is the setting for how many failures in a row confirm a fault.
+ */
 
 import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
 import { saveServiceHistory } from '../config/service-history.ts';
@@ -17,12 +21,13 @@ import { tryRead } from '../lib/try-read.ts';
 import type { Cluster, JudgeOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import { assessmentOf } from '../model/lookup.ts';
-import type { Observation, ProbeResult } from '../model/observation.ts';
+import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit.ts';
+import type { Prober } from '../observe/checks/prober.ts';
 import type { Network } from '../observe/network.ts';
 import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
-import { createPoller } from '../observe/poll/poller.ts';
+import { createPoller, type Poller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { isAboutFault } from '../observe/systemd/collector.ts';
 import { readAuditFacts } from './audit-facts.ts';
@@ -31,20 +36,21 @@ import { ownActionsIn } from './own-actions.ts';
 import { pollTasks } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
-const AGAIN_MS = 250;
-/** The time allowed for login and snapshot of `SSH_AT_ONCE` nodes. More nodes log in in turns, and get more time. */
-const SSH_MS = 5000;
-const SSH_AT_ONCE = 8;
-const SSH_MAX_MS = 60_000;
+const RETRY_PAUSE_MS = 250;
+/** The time allowed for login and snapshot of `LOGIN_BATCH_SIZE` nodes. More nodes log in in turns, and get more time. */
+const LOGIN_BATCH_MS = 5000;
+const LOGIN_BATCH_SIZE = 8;
+const LOGIN_MAX_MS = 60_000;
 
-type Schedule = NodeCollector['collectors'][number];
+type ScheduledCollector = NodeCollector['collectors'][number];
 
-const isPeriodic = (collector: Schedule): boolean =>
+const isPeriodic = (collector: ScheduledCollector): boolean =>
   collector.everyMs !== undefined && !isAboutFault(collector);
 /** In the console, these collectors run when a feed or a snapshot shows a change. */
-const replacesFeed = ({ everyMs, isDue }: Schedule): boolean => everyMs === undefined && isDue !== undefined;
+const replacesFeed = ({ everyMs, isDue }: ScheduledCollector): boolean =>
+  everyMs === undefined && isDue !== undefined;
 /** This collector runs after that of the log files, and again at a fault, when any new line may be a clue. */
-const reportsLogs = ({ name }: Schedule): boolean => name === 'logErrors';
+const reportsLogs = ({ name }: ScheduledCollector): boolean => name === 'logErrors';
 
 export type OnceOptions = {
   readonly clock: Clock;
@@ -52,13 +58,231 @@ export type OnceOptions = {
   /** In [0, 1). */
   readonly random: () => number;
   readonly stopped: AbortSignal;
-  /** Called with a sentence for each answer that could not be judged. */
+  /** Called with a sentence for each answer that could not be evaluated. */
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onTrouble?: () => void;
 };
 
-/** Polls every check, failed and slow ones up to `fall` times, and judges the results. */
+/** Wraps a prober for checks that may need ssh. `ensureLogin` logs in to all nodes at its first call. */
+const withLogin = (prober: Prober, links: Links | undefined, stopped: AbortSignal) => {
+  let login: Promise<unknown> | undefined;
+  const ensureLogin = (): Promise<unknown> | undefined => {
+    login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
+    return login;
+  };
+  /** Repeats a check that failed before the login: behind a jump host, ssh may have to carry the check. */
+  const probeAfterLogin = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
+    const connection = target.via === undefined ? links?.link(target.node) : undefined;
+    const wasLoggedIn = connection?.state().state === 'up';
+    const result = await prober.probe(target, signal);
+    if (result.ok || connection === undefined || wasLoggedIn) return result;
+    if (!(await connection.isIndirect())) return result;
+    await ensureLogin();
+    return connection.state().state === 'up' ? prober.probe(target, signal) : result;
+  };
+  return { ensureLogin, probeAfterLogin };
+};
+
+/** Takes the place of the console's store: it gathers observations, and evaluates them on demand. */
+const createEvaluator = (
+  config: Config,
+  targets: readonly CheckTarget[],
+  { clock, onFault }: OnceOptions,
+) => {
+  const { topology, inventory } = config;
+  // systemd is polled before the first evaluation, so no time needs to be allowed for a first poll.
+  const options = { ...judgeOptionsOf(config, localZone(clock.now())), firstPollMs: 0 };
+  const startedAtMs = clock.now();
+  const startedMonotonicMs = clock.monotonic();
+  const startedActiveMs = clock.served();
+  // Polling continues until the slowest check has answered, and the first results must not be stale by then. A result
+  // is stale after three intervals, so the interval is at least half of the time taken.
+  const currentOptions = (): JudgeOptions => {
+    const tookMs = clock.monotonic() - startedMonotonicMs;
+    const lag = lagOfPoll(tookMs, tookMs - (clock.served() - startedActiveMs));
+    const intervalMs = Math.max(options.intervalMs, tookMs / 2);
+    return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
+  };
+
+  /** The observations that the next evaluation adds to the facts. */
+  const pendingObservations: Observation[] = [];
+  const noFacts = emptyFacts(targets, inventory.nodes, startedAtMs);
+  const initialCluster = judge({ topology, inventory, facts: noFacts, options, nowMs: startedAtMs });
+  let latest: Cluster | undefined;
+  const evaluatePending = (): Cluster => {
+    const previous = latest;
+    const evaluateBatch = (batch: readonly Observation[]): Cluster => {
+      const facts = observe(previous?.facts ?? noFacts, batch);
+      return judge({ topology, inventory, facts, options: currentOptions(), nowMs: clock.now(), previous });
+    };
+    const newObservations = pendingObservations.splice(0);
+    const firstAttempt = tryRead(() => evaluateBatch(newObservations));
+    // If the evaluation throws, it is repeated without the observations that cause the error.
+    const { observations, faults } = firstAttempt.ok
+      ? { observations: newObservations, faults: [] }
+      : readable(newObservations, evaluateBatch);
+    for (const fault of faults) onFault(fault);
+    latest = firstAttempt.ok ? firstAttempt.value : evaluateBatch(observations);
+    return latest;
+  };
+
+  return { pendingObservations, evaluatePending, initialCluster, latestCluster: () => latest };
+};
+
+/** The parts that all steps of the poll share. */
+type PollRun = {
+  readonly config: Config;
+  readonly context: OnceOptions;
+  readonly targets: readonly CheckTarget[];
+  readonly nodes: readonly NodeCollector[];
+  readonly poller: Poller;
+  readonly evaluator: ReturnType<typeof createEvaluator>;
+  /** All results so far, by the id of their check. */
+  readonly results: ReadonlyMap<string, readonly ProbeResult[]>;
+};
+
+/** Returns the functions that repeat checks until their results are certain. */
+const createCheckRounds = ({ config, context, targets, poller, results }: PollRun) => {
+  const { stopped } = context;
+  const pollChecks = (checks: readonly CheckTarget[]) => poller.pollNow(checks.map(({ id }) => id));
+  const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
+  const hasPassed = (target: CheckTarget) => resultsOf(target).some(({ ok }) => ok);
+  const failuresToConfirm = ({ spec }: CheckTarget) => spec.fall ?? config.poll.fall;
+
+  /** Polls after a pause. A check that fails after it has passed is repeated until it passes or counts as failed. */
+  const pollAgain = async (checks: readonly CheckTarget[], polls = 1): Promise<void> => {
+    await pause(RETRY_PAUSE_MS, stopped);
+    await pollChecks(checks);
+    const unconfirmedChecks = checks.filter(
+      (target) => hasPassed(target) && !resultsOf(target).at(-1)?.ok && polls < failuresToConfirm(target),
+    );
+    if (unconfirmedChecks.length > 0 && !stopped.aborted) await pollAgain(unconfirmedChecks, polls + 1);
+  };
+
+  /** Resolves with one check that has passed for each node that has one. */
+  const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
+    let unconfirmedChecks = targets;
+    for (let polls = 1; unconfirmedChecks.length > 0 && !stopped.aborted; polls += 1) {
+      await pollChecks(unconfirmedChecks);
+      unconfirmedChecks = unconfirmedChecks.filter(
+        (target) =>
+          polls < 2 * failuresToConfirm(target) &&
+          !isConfirmed(target, resultsOf(target), failuresToConfirm(target)),
+      );
+      if (unconfirmedChecks.length > 0) await pause(RETRY_PAUSE_MS, stopped);
+    }
+    return new Map(targets.filter(hasPassed).map((target) => [target.node, target]));
+  };
+
+  return { hasPassed, pollAgain, confirmChecks };
+};
+
+const runCollectors = (
+  poller: Poller,
+  { node, collectors }: NodeCollector,
+  isWanted: (collector: ScheduledCollector) => boolean,
+) => poller.pollNow(collectors.filter(isWanted).map(({ name }) => taskId(node.name, name)));
+
+/** Takes the systemd snapshot of a node and, if that succeeds, runs the node's regular collectors. */
+const pollNode = async (
+  { targets, poller, evaluator }: PollRun,
+  host: NodeCollector,
+  passedCheckByNode: Promise<ReadonlyMap<NodeName, CheckTarget>>,
+): Promise<void> => {
+  const { pendingObservations } = evaluator;
+  const node = host.node.name;
+  const isAboutNode = (observation: Observation) => 'node' in observation && observation.node === node;
+  const takeSnapshot = async (): Promise<boolean> => {
+    const earlierCount = pendingObservations.length;
+    await poller.pollNow([taskId(node, 'units')]);
+    const kind = pendingObservations.slice(earlierCount).find(isAboutNode)?.kind;
+    // The task reports the connection only if it is up while systemd does not respond over it.
+    if (kind !== 'link') pendingObservations.push({ kind: 'link', node, link: host.link.state() });
+    return kind === 'units';
+  };
+  if (!(await takeSnapshot())) return;
+  // Only an ssh response that comes after the checks have failed proves that the node is still there.
+  const failsAllChecks =
+    !(await passedCheckByNode).has(node) && targets.some((target) => target.node === node);
+  if (failsAllChecks && !(await takeSnapshot())) return;
+  await runCollectors(poller, host, (collector) => isPeriodic(collector) && !reportsLogs(collector));
+  // These run afterwards, because sshd may allow only one session.
+  await runCollectors(poller, host, (collector) => replacesFeed(collector) || reportsLogs(collector));
+};
+
+/** Reads more evidence from the nodes that have a fault, or are suspected of one. Resolves with the final evaluation. */
+const diagnoseNodes = async (
+  { poller, evaluator }: PollRun,
+  hosts: readonly NodeCollector[],
+  cluster: Cluster,
+  snapshots: ReadonlyMap<NodeName, NodeUnits>,
+): Promise<Cluster> => {
+  const sampleNodes = nodesToDiagnose([...cluster.causes, ...cluster.warnings], cluster);
+  const faultyHosts = hosts.filter(
+    ({ node }) => sampleNodes.has(node.name) || snapshots.get(node.name)?.units.some(isFailing),
+  );
+  const suspectHosts = hosts.filter(
+    (host) => !faultyHosts.includes(host) && suspicionOf(assessmentOf(cluster), host.node.name) !== 'none',
+  );
+  if (faultyHosts.length + suspectHosts.length === 0) return cluster;
+  await Promise.all([
+    ...faultyHosts.map((host) =>
+      runCollectors(poller, host, (collector) => isAboutFault(collector) || reportsLogs(collector)),
+    ),
+    ...suspectHosts.map((host) => runCollectors(poller, host, ({ name }) => name === 'limits')),
+  ]);
+  return evaluator.evaluatePending();
+};
+
+const pollAndEvaluate = async (run: PollRun): Promise<Cluster> => {
+  const { config, context, targets, nodes } = run;
+  const { pendingObservations, evaluatePending } = run.evaluator;
+  const { hasPassed, pollAgain, confirmChecks } = createCheckRounds(run);
+  const firstPoll = confirmChecks();
+  // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
+  const quorumServices = new Set(
+    config.topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])),
+  );
+  const secondPoll = firstPoll.then(async (passedCheckByNode) => {
+    // A timeout is blamed on the service only if its node, or another one, has responded since.
+    await pollAgain(
+      targets.filter(
+        (target) => quorumServices.has(target.service) || passedCheckByNode.get(target.node) === target,
+      ),
+    );
+  });
+  await Promise.all([firstPoll, ...nodes.map((host) => pollNode(run, host, firstPoll))]);
+  const auditFacts = await readAuditFacts(config, context.clock.now(), context.onFault);
+  pendingObservations.push(...auditFacts);
+  const { causes, facts } = evaluatePending();
+  if (causes.length > 0) context.onTrouble?.();
+
+  const respondingHosts = nodes.filter(({ node }) => facts.units.has(node.name));
+  // Memory is read only for unhealthy units, which are known only after a first evaluation.
+  const memoryReads = respondingHosts.map(async ({ node, askMemory }) => {
+    const snapshot = await askMemory(context.stopped).catch(() => undefined);
+    if (snapshot !== undefined) pendingObservations.push({ kind: 'units', node: node.name, snapshot });
+  });
+  await Promise.all([secondPoll, ...memoryReads]);
+  let cluster = evaluatePending();
+
+  // A stalled replica shows only between two evaluations with different responses. If ssh was slow, the first
+  // evaluation has already included the second poll, so a third poll is needed.
+  const undecidedReplicas = [...cluster.instances.values()].filter(({ replica }) => isLagUndecided(replica));
+  if (undecidedReplicas.length > 0) {
+    await pollAgain(
+      targets.filter(
+        (target) => hasPassed(target) && undecidedReplicas.some(({ service }) => service === target.service),
+      ),
+    );
+    cluster = evaluatePending();
+  }
+  saveServiceHistory(config, cluster.services);
+  return diagnoseNodes(run, respondingHosts, cluster, facts.units);
+};
+
+/** Polls every check, failed and slow ones up to `fall` times, and evaluates the results. */
 export const pollOnce = async (
   config: Config,
   links: Links | undefined,
@@ -74,62 +298,18 @@ export const pollOnce = async (
     link: (node) => links?.link(node),
   });
   const targets = expectedTargets(topology, inventory).map(withoutInterval);
-  let login: Promise<unknown> | undefined;
-  const loggedIn = (): Promise<unknown> | undefined => {
-    login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
-    return login;
-  };
+  const { ensureLogin, probeAfterLogin } = withLogin(prober, links, stopped);
   // A check over ssh would otherwise use up its time with the login.
-  if (targets.some(({ via }) => via === 'ssh')) await loggedIn();
-  /** Repeats a check that failed before the login: behind a jump host, ssh may have to carry the check. */
-  const probeAfterLogin = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
-    const link = target.via === undefined ? links?.link(target.node) : undefined;
-    const wasLoggedIn = link?.state().state === 'up';
-    const result = await prober.probe(target, signal);
-    if (result.ok || link === undefined || wasLoggedIn) return result;
-    if (!(await link.isIndirect())) return result;
-    await loggedIn();
-    return link.state().state === 'up' ? prober.probe(target, signal) : result;
-  };
-  // systemd is polled before the first judgement, so the judge need not allow time for a first poll.
-  const options = { ...judgeOptionsOf(config, localZone(clock.now())), firstPollMs: 0 };
-  const startedAtMs = clock.now();
-  const startedMs = clock.monotonic();
-  const startedServedMs = clock.served();
-  // Polling continues until the slowest check has answered, and the first results must not be stale by then. A result
-  // is stale after three intervals, so the interval is at least half of the time taken.
-  const optionsNow = (): JudgeOptions => {
-    const tookMs = clock.monotonic() - startedMs;
-    const lag = lagOfPoll(tookMs, tookMs - (clock.served() - startedServedMs));
-    const intervalMs = Math.max(options.intervalMs, tookMs / 2);
-    return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
-  };
+  if (targets.some(({ via }) => via === 'ssh')) await ensureLogin();
 
-  const unjudged: Observation[] = [];
-  const noFacts = emptyFacts(targets, inventory.nodes, startedAtMs);
-  const unknown = judge({ topology, inventory, facts: noFacts, options, nowMs: startedAtMs });
-  let latest: Cluster | undefined;
-  const judgeNow = (): Cluster => {
-    const previous = latest;
-    const attempt = (batch: readonly Observation[]): Cluster => {
-      const facts = observe(previous?.facts ?? noFacts, batch);
-      return judge({ topology, inventory, facts, options: optionsNow(), nowMs: clock.now(), previous });
-    };
-    const all = unjudged.splice(0);
-    const tried = tryRead(() => attempt(all));
-    const { observations, faults } = tried.ok ? { observations: all, faults: [] } : readable(all, attempt);
-    for (const fault of faults) context.onFault(fault);
-    latest = tried.ok ? tried.value : attempt(observations);
-    return latest;
-  };
-
+  const evaluator = createEvaluator(config, targets, context);
   const results = new Map(targets.map(({ id }): [string, ProbeResult[]] => [id, []]));
   const nodes = nodeCollectors(config, links?.link, {
     clock,
     isOnce: true,
     ownActions: ownActionsIn(config),
     also: ['backlog', 'logSamples'],
-    cluster: () => latest,
+    cluster: evaluator.latestCluster,
   });
   const tasks = pollTasks({
     config,
@@ -141,10 +321,10 @@ export const pollOnce = async (
       if (failureOf(target, result) !== undefined) context.onTrouble?.();
       return result;
     },
-    loginMs: Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE)),
-    observe: (observation) => unjudged.push(observation),
-    cluster: () => latest ?? unknown,
-    // No task triggers another: the steps below say what runs when.
+    loginMs: Math.min(LOGIN_MAX_MS, LOGIN_BATCH_MS * Math.ceil(inventory.nodes.length / LOGIN_BATCH_SIZE)),
+    observe: (observation) => evaluator.pendingObservations.push(observation),
+    cluster: () => evaluator.latestCluster() ?? evaluator.initialCluster,
+    // No task triggers another: `pollAndEvaluate` decides what runs when.
     pollNow: async () => {},
   });
   const poller = createPoller({
@@ -152,104 +332,12 @@ export const pollOnce = async (
     clock,
     random,
   });
-  const pollChecks = (some: readonly CheckTarget[]) => poller.pollNow(some.map(({ id }) => id));
-  const collect = ({ node, collectors }: NodeCollector, isWanted: (collector: Schedule) => boolean) =>
-    poller.pollNow(collectors.filter(isWanted).map(({ name }) => taskId(node.name, name)));
-
-  const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
-  const hasPassed = (target: CheckTarget) => resultsOf(target).some(({ ok }) => ok);
-  const fallOf = ({ spec }: CheckTarget) => spec.fall ?? config.poll.fall;
-
-  /** Polls after a pause. A check that fails after it has passed is repeated until it passes or counts as failed. */
-  const pollAgain = async (some: readonly CheckTarget[], polls = 1): Promise<void> => {
-    await pause(AGAIN_MS, stopped);
-    await pollChecks(some);
-    const unconfirmed = some.filter(
-      (one) => hasPassed(one) && !resultsOf(one).at(-1)?.ok && polls < fallOf(one),
-    );
-    if (unconfirmed.length > 0 && !stopped.aborted) await pollAgain(unconfirmed, polls + 1);
-  };
-
-  /** Resolves with one check that has passed for each node that has one. */
-  const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
-    let unconfirmed = targets;
-    for (let polls = 1; unconfirmed.length > 0 && !stopped.aborted; polls += 1) {
-      await pollChecks(unconfirmed);
-      unconfirmed = unconfirmed.filter(
-        (one) => polls < 2 * fallOf(one) && !isConfirmed(one, resultsOf(one), fallOf(one)),
-      );
-      if (unconfirmed.length > 0) await pause(AGAIN_MS, stopped);
-    }
-    return new Map(targets.filter(hasPassed).map((target) => [target.node, target]));
-  };
-
-  const pollNode = async (host: NodeCollector, passing: ReturnType<typeof confirmChecks>): Promise<void> => {
-    const node = host.node.name;
-    const takeSnapshot = async (): Promise<boolean> => {
-      const from = unjudged.length;
-      await poller.pollNow([taskId(node, 'units')]);
-      const isOwn = (seen: Observation) => 'node' in seen && seen.node === node;
-      const kind = unjudged.slice(from).find(isOwn)?.kind;
-      // The task reports the link only if it is up while systemd does not answer over it.
-      if (kind !== 'link') unjudged.push({ kind: 'link', node, link: host.link.state() });
-      return kind === 'units';
-    };
-    if (!(await takeSnapshot())) return;
-    // Only an ssh answer that comes after the checks got none proves that the node is still there.
-    const isSilent = !(await passing).has(node) && targets.some((target) => target.node === node);
-    if (isSilent && !(await takeSnapshot())) return;
-    await collect(host, (collector) => isPeriodic(collector) && !reportsLogs(collector));
-    // These run afterwards, because sshd may allow only one session.
-    await collect(host, (collector) => replacesFeed(collector) || reportsLogs(collector));
-  };
 
   const stop = () => void poller.stop();
   stopped.addEventListener('abort', stop, { once: true });
   try {
     if (!stopped.aborted) poller.start();
-    const passing = confirmChecks();
-    // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
-    const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
-    const secondPoll = passing.then(async (passed) => {
-      // A timeout is blamed on the service only if its node, or another one, has answered since.
-      await pollAgain(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
-    });
-    await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
-    const auditFacts = await readAuditFacts(config, clock.now(), context.onFault);
-    unjudged.push(...auditFacts);
-    const { causes, facts } = judgeNow();
-    if (causes.length > 0) context.onTrouble?.();
-    const answering = nodes.filter(({ node }) => facts.units.has(node.name));
-    // Which units are unhealthy is known only after a first judgement.
-    const memoryReads = answering.map(async ({ node, askMemory }) => {
-      const snapshot = await askMemory(stopped).catch(() => undefined);
-      if (snapshot !== undefined) unjudged.push({ kind: 'units', node: node.name, snapshot });
-    });
-    await Promise.all([secondPoll, ...memoryReads]);
-    let second = judgeNow();
-    // A stalled replica shows only between two judgements with different answers. If ssh was slow, the first judgement
-    // has already included the second poll, so a third poll is needed.
-    const undecided = [...second.instances.values()].filter(({ replica }) => isLagUndecided(replica));
-    if (undecided.length > 0) {
-      await pollAgain(
-        targets.filter((one) => hasPassed(one) && undecided.some(({ service }) => service === one.service)),
-      );
-      second = judgeNow();
-    }
-    const sampleNodes = nodesToDiagnose([...second.causes, ...second.warnings], second);
-    const troubled = answering.filter(
-      ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
-    );
-    saveServiceHistory(config, second.services);
-    const suspect = answering.filter(
-      (one) => !troubled.includes(one) && suspicionOf(assessmentOf(second), one.node.name) !== 'none',
-    );
-    if (troubled.length + suspect.length === 0) return second;
-    await Promise.all([
-      ...troubled.map((one) => collect(one, (each) => isAboutFault(each) || reportsLogs(each))),
-      ...suspect.map((one) => collect(one, ({ name }) => name === 'limits')),
-    ]);
-    return judgeNow();
+    return await pollAndEvaluate({ config, context, targets, nodes, poller, evaluator, results });
   } finally {
     stopped.removeEventListener('abort', stop);
     await poller.stop();
@@ -257,23 +345,23 @@ export const pollOnce = async (
   }
 };
 
-/** A single poll has no interval. Results are judged by the time that the whole command took. */
+/** A single poll has no interval. Results are evaluated by the time that the whole command took. */
 const withoutInterval = (target: CheckTarget): CheckTarget => {
   const { intervalMs: _intervalMs, ...spec } = target.spec;
   return { ...target, spec };
 };
 
 /**
- * Whether the last result is good, or `fall` in a row have failed or been slow; the judge counts the two separately. A
+ * Whether the last result is good, or `fall` in a row have failed or been slow; the two are counted separately. A
  * result that was slow because this process was busy, as is common during the first handshakes, counts as neither.
  */
 const isConfirmed = (target: CheckTarget, results: readonly ProbeResult[], fall: number): boolean => {
-  let [failed, slow] = [0, 0];
+  let [failuresInRow, slowInRow] = [0, 0];
   for (const result of results) {
     const hasFailed = failureOf(target, result) !== undefined;
     if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) return true;
-    failed = hasFailed ? failed + 1 : 0;
-    slow = hasFailed ? 0 : slow + Number(tookTooLong({ target }, result.phases));
+    failuresInRow = hasFailed ? failuresInRow + 1 : 0;
+    slowInRow = hasFailed ? 0 : slowInRow + Number(tookTooLong({ target }, result.phases));
   }
-  return failed >= fall || slow >= fall;
+  return failuresInRow >= fall || slowInRow >= fall;
 };

@@ -23,9 +23,9 @@ export type PollTaskOptions = {
   readonly push?: (observation: Observation) => void;
   /** Whether an action waits for the next poll, whatever its result. */
   readonly isAwaited?: () => boolean;
-  /** Absent: every node is asked at full speed. */
+  /** Tracks which nodes are stable, and may be polled less often. Absent: every node is polled at the full rate. */
   readonly calm?: Calm;
-  /** The newest judgement. */
+  /** The newest evaluation. */
   readonly cluster: () => Cluster;
   readonly pollNow: Poller['pollNow'];
   /** Called when an unreachable node has answered a check, so that ssh can be retried at once. */

@@ -1,13 +1,14 @@
 /**
- * Creates the tasks that poll the cluster: one for each check, for each node's snapshot, and for each collector of a
- * node. The console repeats them, while `status` runs them until each has answered (poll-once.ts).
+ * Creates the tasks that poll the cluster: one for each health check, for each node's snapshot of its systemd units,
+ * and for each collector of a node. The console repeats them, while `status` runs them until each has a result
+ * (poll-once.ts). A stable node, on which nothing has changed for a while, is polled less often until it is woken.
  */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
 import { unreadFailure } from '../facts/readable.ts';
 import type { NodeName } from '../model/inventory.ts';
-import type { NodeUnits } from '../model/observation.ts';
+import type { NodeUnits, SshFailure } from '../model/observation.ts';
 import { CALM_INTERVAL_MS } from '../model/topology/check-schedule.ts';
 import { runsOn } from '../model/topology/graph.ts';
 import { isPattern } from '../model/topology/service-units.ts';
@@ -27,32 +28,73 @@ export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>):
   ssh.enabled && ssh.checkRights && !readOnly && !(ssh.sudo && ssh.sudoAsks);
 
 /** Whether nothing has changed but the time and the usage of CPU and memory, which need not be drawn at once. */
-const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
-  const gist = ({ systemState, units }: NodeUnits) => [
+const isUnchanged = (snapshot: NodeUnits, previous: NodeUnits | undefined): boolean => {
+  const withoutUsage = ({ systemState, units }: NodeUnits) => [
     systemState,
-    units.map(({ memory: _, ...rest }) => rest),
+    units.map(({ memory: _, ...unit }) => unit),
   ];
-  const isSameUnits = now.units === before?.units && now.systemState === before.systemState;
-  return isSameUnits || (before !== undefined && isDeepStrictEqual(gist(now), gist(before)));
+  const isSameUnits = snapshot.units === previous?.units && snapshot.systemState === previous.systemState;
+  return (
+    isSameUnits ||
+    (previous !== undefined && isDeepStrictEqual(withoutUsage(snapshot), withoutUsage(previous)))
+  );
 };
 
 /** A text that changes when unit files are edited on the node's disk, and when its systemd reloads them. */
-const outdatedUnits = ({ units }: NodeUnits): string =>
+const outdatedUnitsKey = ({ units }: NodeUnits): string =>
   units.flatMap(({ unit, needsReload }) => (needsReload ? [unit] : [])).join(' ');
+
+/** Reports the snapshots of one node. A failure to take one is reported as a failure of the node's ssh connection. */
+const createSnapshotReporter = (
+  nodeCollector: NodeCollector,
+  { loginMs, clock, observe, push = observe, isAwaited, calm }: PollTaskOptions,
+  onReported: (nodeCollector: NodeCollector, snapshot: NodeUnits, previous: NodeUnits | undefined) => void,
+) => {
+  const { link } = nodeCollector;
+  const node = nodeCollector.node.name;
+  let previous: NodeUnits | undefined;
+  /** Undefined after a successful snapshot. */
+  let lastFailure: SshFailure | undefined;
+  let hasReportedFailure = false;
+
+  const reportFailure = (failure: SshFailure): void => {
+    // The console does not report a single timeout: it queries systemd again first.
+    const isToleratedTimeout =
+      failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && loginMs === undefined;
+    if (lastFailure === undefined && previous !== undefined) calm?.wake(node);
+    lastFailure = failure;
+    if (link.state().state !== 'up' || isToleratedTimeout) return;
+    hasReportedFailure = true;
+    observe({ kind: 'link', node, link: { state: 'failed', sinceMs: clock.now(), failure } });
+  };
+
+  const reportSnapshot = (snapshot: NodeUnits): void => {
+    lastFailure = undefined;
+    if (previous === undefined) push({ kind: 'units', node, snapshot });
+    else observe({ kind: 'units', node, snapshot }, isUnchanged(snapshot, previous) && !isAwaited?.());
+    onReported(nodeCollector, snapshot, previous);
+    previous = snapshot;
+    if (hasReportedFailure) observe({ kind: 'link', node, link: link.state() });
+    hasReportedFailure = false;
+  };
+
+  return { reportFailure, reportSnapshot };
+};
 
 /** Creates all tasks, and the functions with which the console runs some of them early. Nothing runs by itself. */
 export const pollTasks = (options: PollTaskOptions) => {
-  const { config, nodes, loginMs, clock, observe, push = observe, isAwaited, cluster, pollNow } = options;
+  const { config, nodes, loginMs, clock, isAwaited, cluster, pollNow } = options;
   const { intervalMs } = config.poll;
   /** The nodes whose next snapshot is taken even if their systemd has sent no signal. */
-  const needsSnapshot = new Set<NodeName>();
-  const backSinceMs = new Map<NodeName, number>();
+  const nodesNeedingSnapshot = new Set<NodeName>();
+  /** When each node was last polled because it had become reachable again, in monotonic ms. */
+  const recoveryPolledAtMs = new Map<NodeName, number>();
 
-  /** Takes a snapshot of one node now, after the tasks `before`. */
-  const pollUnits = (node: NodeName, before: readonly string[]): void => {
-    needsSnapshot.add(node);
+  /** Takes a snapshot of one node now, after the tasks `earlierTaskIds`. */
+  const pollUnits = (node: NodeName, earlierTaskIds: readonly string[]): void => {
+    nodesNeedingSnapshot.add(node);
     options.calm?.wake(node);
-    void pollNow([...before, taskId(node, 'units')]);
+    void pollNow([...earlierTaskIds, taskId(node, 'units')]);
   };
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
   const pollNode = (node: NodeName): void => pollUnits(node, checks.restedOn(node));
@@ -60,98 +102,82 @@ export const pollTasks = (options: PollTaskOptions) => {
    * When an unreachable node answers, even by refusing a connection, its other checks and ssh are retried without
    * backoff. If all nodes were unreachable, the fault was in the network path to them, so all are polled.
    */
-  const onAnswer = (node: NodeName): void => {
-    const { nodes: known } = cluster();
-    const { reachable = true, overdue } = known.get(node) ?? {};
+  const onNodeResponse = (node: NodeName): void => {
+    const { nodes: nodeStates } = cluster();
+    const { reachable = true, overdue } = nodeStates.get(node) ?? {};
     if (reachable && overdue === undefined) return;
     const nowMs = clock.monotonic();
-    if (nowMs - (backSinceMs.get(node) ?? Number.NEGATIVE_INFINITY) < intervalMs) return;
-    const wereAllUnreachable = [...known.values()].every((one) => !one.reachable);
-    for (const returned of wereAllUnreachable ? known.keys() : [node]) {
-      backSinceMs.set(returned, nowMs);
-      pollNode(returned);
-      options.onResponse?.(returned);
+    if (nowMs - (recoveryPolledAtMs.get(node) ?? Number.NEGATIVE_INFINITY) < intervalMs) return;
+    const wereAllUnreachable = [...nodeStates.values()].every((state) => !state.reachable);
+    for (const recoveredNode of wereAllUnreachable ? nodeStates.keys() : [node]) {
+      recoveryPolledAtMs.set(recoveredNode, nowMs);
+      pollNode(recoveredNode);
+      options.onResponse?.(recoveredNode);
     }
   };
-  const { all: allCheckTasks, ...checks } = checkTasks(options, onAnswer);
+  const { all: allCheckTasks, ...checks } = checkTasks(options, onNodeResponse);
   const { all: allCollectorTasks, afterSnapshot, ...collectors } = collectorTasks(options);
 
   /** Runs the tasks whose last results a new snapshot has made outdated. */
-  const followUp = (nodeCollector: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
+  const refreshOutdatedResults = (
+    nodeCollector: NodeCollector,
+    snapshot: NodeUnits,
+    previous: NodeUnits | undefined,
+  ): void => {
     const node = nodeCollector.node.name;
-    afterSnapshot(nodeCollector, now, before);
-    if (now.units === before?.units) return;
+    afterSnapshot(nodeCollector, snapshot, previous);
+    if (snapshot.units === previous?.units) return;
     const hasNewInstance =
-      nodeCollector.units.some(isPattern) && now.units.some(({ unit }) => !unitIn(before, unit));
-    const hasNewAlias = now.units.some(({ unit, id }) => id !== undefined && id !== unitIn(before, unit)?.id);
+      nodeCollector.units.some(isPattern) && snapshot.units.some(({ unit }) => !unitIn(previous, unit));
+    const hasNewAlias = snapshot.units.some(
+      ({ unit, id }) => id !== undefined && id !== unitIn(previous, unit)?.id,
+    );
     if (hasNewInstance) collectors.fire(node, 'new-units');
-    if (hasNewAlias || (hasNewInstance && before !== undefined)) options.onNewUnits?.(node);
+    if (hasNewAlias || (hasNewInstance && previous !== undefined)) options.onNewUnits?.(node);
     // Until systemd has been asked, the checks of a starting unit back off like those of a dead one.
-    if (before === undefined) {
+    if (previous === undefined) {
       checks.checkFailing(node);
       return;
     }
-    if (isNewBoot(now, before)) collectors.fire(node, 'boot');
-    const statesBefore = new Set(before.units.map(runState));
-    const moved = now.units.filter((facts) => !statesBefore.has(runState(facts)));
-    if (moved.length > 0) checks.checkMoved(node, new Set(moved.map(({ unit }) => unit)));
-    if (outdatedUnits(now) !== outdatedUnits(before)) collectors.fire(node, 'reload');
+    if (isNewBoot(snapshot, previous)) collectors.fire(node, 'boot');
+    const previousStates = new Set(previous.units.map(runState));
+    const changedUnits = snapshot.units.filter((facts) => !previousStates.has(runState(facts)));
+    if (changedUnits.length > 0) checks.checkMoved(node, new Set(changedUnits.map(({ unit }) => unit)));
+    if (outdatedUnitsKey(snapshot) !== outdatedUnitsKey(previous)) collectors.fire(node, 'reload');
   };
 
-  /** The task reports a snapshot or, as the state of the node's link, why there is none. */
   const snapshotTask = (nodeCollector: NodeCollector): PollTask => {
-    const { link } = nodeCollector;
     const node = nodeCollector.node.name;
     const hasCheck = checks.mainChecksOn(node).length > 0;
     // While this process lags, such a service counts as healthy only with a recent snapshot.
     const hasUncheckedService = config.topology.services.some(
       (service) => service.checks.length === 0 && runsOn(service, nodeCollector.node),
     );
-    let before: NodeUnits | undefined;
-    // Set while the connection is up but systemd does not answer over it; this is also reported as a failure of the link.
-    let withoutData = false;
-    // A single timeout is not reported: systemd is asked again first.
-    let wasLate = false;
-    let wasOk = true;
+    const reporter = createSnapshotReporter(nodeCollector, options, refreshOutdatedResults);
     return {
       id: taskId(node, 'units'),
       intervalMs,
-      // Signals report the changes of units, so this task only has to detect an unreachable node that has no check.
-      paceMs: () =>
-        hasCheck &&
-        options.calm?.isCalm(node) &&
-        nodeCollector.signalFeed?.() &&
-        !(hasUncheckedService && cluster().options.lag)
-          ? Math.max(intervalMs, CALM_INTERVAL_MS)
-          : intervalMs,
+      paceMs: () => {
+        // systemd signals the changes of units, and a check detects an unreachable node, so snapshots add little then.
+        const isCoveredOtherwise = hasCheck && options.calm?.isCalm(node) && nodeCollector.signalFeed?.();
+        const maySlowDown = isCoveredOtherwise && !(hasUncheckedService && cluster().options.lag);
+        return maySlowDown ? Math.max(intervalMs, CALM_INTERVAL_MS) : intervalMs;
+      },
       run: async (signal) => {
-        const confirmed =
-          needsSnapshot.delete(node) || isAwaited?.() ? undefined : await nodeCollector.confirm(signal);
+        const wasRequested = nodesNeedingSnapshot.delete(node);
+        // Confirming that the last snapshot is still valid is cheaper than taking a new one.
+        const reusedResult = wasRequested || isAwaited?.() ? undefined : await nodeCollector.confirm(signal);
         const result =
-          confirmed ??
+          reusedResult ??
           (await nodeCollector
             .snapshot({ signal, timeoutMs: loginMs })
             .catch((error) => ({ ok: false, failure: unreadFailure(error) }) as const));
         if (signal.aborted) return false;
-        const isLate = !result.ok && result.failure.kind === 'timeout';
-        const isFirstLate = isLate && !wasLate && loginMs === undefined;
-        wasLate = isLate;
-        if (wasOk && !result.ok && before) options.calm?.wake(node);
-        wasOk = result.ok;
         if (!result.ok) {
-          if (link.state().state !== 'up' || isFirstLate) return false;
-          withoutData = true;
-          const { failure } = result;
-          observe({ kind: 'link', node, link: { state: 'failed', sinceMs: clock.now(), failure } });
+          reporter.reportFailure(result.failure);
           return false;
         }
-        const { snapshot } = result;
-        if (before === undefined) push({ kind: 'units', node, snapshot });
-        else observe({ kind: 'units', node, snapshot }, isAsBefore(snapshot, before) && !isAwaited?.());
-        followUp(nodeCollector, snapshot, before);
-        before = snapshot;
-        if (withoutData) observe({ kind: 'link', node, link: link.state() });
-        withoutData = false;
+        reporter.reportSnapshot(result.snapshot);
         // The memory of unhealthy units goes into the next snapshot, so that this one is not delayed.
         await nodeCollector.askMemory(signal);
         return true;
@@ -164,16 +190,16 @@ export const pollTasks = (options: PollTaskOptions) => {
     ...collectors,
     all: [...allCheckTasks, ...nodes.map(snapshotTask), ...allCollectorTasks],
     pollNode,
-    /** Runs the tasks that are slowed down while the node is calm. */
+    /** Runs the tasks that are slowed down while the node is stable. */
     pollSecondary: (node: NodeName): void =>
       void pollNow([
         taskId(node, 'units'),
         ...checks.secondaryChecksOn(node),
         ...collectors.slowedCollectorsOn(node),
       ]),
-    /** Takes a snapshot after a gap in the node's signals. That is no sign of a change, so the node stays calm. */
+    /** Takes a snapshot after a gap in the node's signals. That is no sign of a change, so the node stays stable. */
     catchUp: (node: NodeName): void => {
-      needsSnapshot.add(node);
+      nodesNeedingSnapshot.add(node);
       void pollNow([taskId(node, 'units')]);
     },
     takeSnapshot: (node: NodeName): void => pollUnits(node, []),

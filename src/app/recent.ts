@@ -37,28 +37,28 @@ export const createRecent = (options: RecentOptions) => {
   /** The plans whose answers are still wanted. */
   let currentPlans: readonly Plan[] | undefined;
 
-  const linesOf = (plans: readonly Plan[], acts: readonly SudoAct[]): readonly string[] => {
+  const linesOf = (plans: readonly Plan[], sudoCommands: readonly SudoAct[]): readonly string[] => {
     const entries = options.entries();
     const nowMs = clock.now();
     const actor = { user: currentOperator(process.env), writer: self };
-    const onNodes = recentSudoActs(acts, [...entries, ...sentCommands(state())], plans, nowMs);
-    return recentActs(entries, state().inventory, plans, actor, nowMs, onNodes);
+    const manualActions = recentSudoActs(sudoCommands, [...entries, ...sentCommands(state())], plans, nowMs);
+    return recentActs(entries, state().inventory, plans, actor, nowMs, manualActions);
   };
 
   return {
     /**
-     * Returns the lines from the audit file. Until the next call, `onEvent` receives the complete list each time a
+     * Returns the lines from the audit file. Until the next call, `onUpdate` receives the complete list each time a
      * node's sudo log adds to it.
      */
-    of: (plans: readonly Plan[], onEvent: (recent: readonly string[]) => void): readonly string[] => {
+    of: (plans: readonly Plan[], onUpdate: (recent: readonly string[]) => void): readonly string[] => {
       currentPlans = plans;
-      const acts: SudoAct[] = [];
+      const sudoCommands: SudoAct[] = [];
       const nodes = [...new Set(plans.map(({ target }) => target.node))].slice(0, MAX_NODES);
       for (const node of nodes) {
         void options.collect(node, 'manual-actions').then(({ sudoActs = [] }) => {
           if (currentPlans !== plans || sudoActs.length === 0) return;
-          acts.push(...sudoActs);
-          onEvent(linesOf(plans, acts));
+          sudoCommands.push(...sudoActs);
+          onUpdate(linesOf(plans, sudoCommands));
         });
       }
       return linesOf(plans, []);

@@ -11,7 +11,7 @@ const MIN_PAUSE_MS = 250;
 /** The pause is at least this many times as long as planning took, which limits its share of the CPU. */
 const PAUSE_FACTOR = 10;
 
-const openPlan = ({ ui: { dialog } }: AppState): RolloutPlan | undefined => dialog && planOf(dialog);
+const planInDialog = ({ ui: { dialog } }: AppState): RolloutPlan | undefined => dialog && planOf(dialog);
 
 /** Watches the store until the returned function is called. */
 export const reconsider = (
@@ -19,34 +19,34 @@ export const reconsider = (
   plan: (request: PlanRequest) => RolloutPlan,
   clock: Pick<Clock, 'after' | 'served'>,
 ): (() => void) => {
-  let cancel: CancelTimer | undefined;
+  let cancelTimer: CancelTimer | undefined;
   let notBeforeMs = 0;
-  const check = (): void => {
-    cancel = undefined;
-    const of = openPlan(store.getState());
-    if (of === undefined) return;
-    const begunMs = clock.served();
-    const { verb, own, targets, name, batch } = of;
-    const fresh = plan(verb === 'fix' ? { verb } : { verb, own, targets, name, batch });
+  const replan = (): void => {
+    cancelTimer = undefined;
+    const displayedPlan = planInDialog(store.getState());
+    if (displayedPlan === undefined) return;
+    const startedMs = clock.served();
+    const { verb, own, targets, name, batch } = displayedPlan;
+    const freshPlan = plan(verb === 'fix' ? { verb } : { verb, own, targets, name, batch });
     const endedMs = clock.served();
-    notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - begunMs));
-    if (!isDeepStrictEqual(fresh, of)) store.dispatch({ kind: 'replanned', of, plan: fresh });
+    notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));
+    if (!isDeepStrictEqual(freshPlan, displayedPlan))
+      store.dispatch({ kind: 'replanned', of: displayedPlan, plan: freshPlan });
   };
   const unsubscribe = store.subscribe((state, before) => {
-    if (openPlan(state) === undefined) return;
+    if (planInDialog(state) === undefined) return;
     if (before.ui.dialog?.awaitsNodes && !state.ui.dialog?.awaitsNodes) {
-      // The answers of the nodes must be in the plan before a yes is offered, or they would count as a change.
-      cancel?.();
-      cancel = clock.after(0, check);
-    } else if (
-      state.cluster !== before.cluster ||
-      state.facts !== before.facts ||
-      state.rollouts !== before.rollouts
-    )
-      cancel ??= clock.after(Math.max(0, notBeforeMs - clock.served()), check);
+      // The responses of the nodes must be in the plan before it can be confirmed, or they would count as a change.
+      cancelTimer?.();
+      cancelTimer = clock.after(0, replan);
+      return;
+    }
+    const haveInputsChanged =
+      state.cluster !== before.cluster || state.facts !== before.facts || state.rollouts !== before.rollouts;
+    if (haveInputsChanged) cancelTimer ??= clock.after(Math.max(0, notBeforeMs - clock.served()), replan);
   });
   return () => {
     unsubscribe();
-    cancel?.();
+    cancelTimer?.();
   };
 };

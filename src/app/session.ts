@@ -102,6 +102,7 @@ export const createSession = ({
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
+  // The parts below refer to each other, but only in callbacks that run after all of them exist.
   const calm = createCalm(clock, inventory.nodes.length, (node) => tasks.pollSecondary(node));
   const { isCalm } = calm;
   const prober = network.createProber({
@@ -158,7 +159,7 @@ export const createSession = ({
     onSubscribed: tasks.catchUp,
     onReloaded: (node) => tasks.fire(node, 'reload'),
   });
-  let stopFiring = (): void => {};
+  let unsubscribeTriggers = (): void => {};
   const poller = createPoller({
     tasks: tasks.all,
     clock,
@@ -167,39 +168,43 @@ export const createSession = ({
     tickMs: tickMsFor(tasks.checkCount, poll.intervalMs),
   });
 
+  /** Refreshes the facts on which the plans rely: before the confirmation (`plan`), or before the command (`send`). */
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
     // No fact about a unit changes the plan of an ad hoc command, and a slow node must not delay it.
     if (plans.some(({ own }) => isAdHoc(own))) return;
-    const byNode = [...Map.groupBy(plans, ({ target }) => target.node)];
+    const plansByNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
     const peers = nodesToCompare(
       cluster(),
       plans.flatMap(({ changes }) => changes),
     );
     await Promise.all([
-      ...byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here, isConfirmed })),
+      ...plansByNode.map(([node, nodePlans]) =>
+        tasks.collect(node, trigger, { plans: nodePlans, isConfirmed }),
+      ),
       ...[...peers].map((node) => tasks.collect(node, 'peer-action', { plans })),
     ]);
     inbox.flush();
   };
-  const askObstacles = (plans: readonly Plan[]): Promise<void> => {
+  const refreshPlanFacts = (plans: readonly Plan[]): Promise<void> => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.takeSnapshot(target.node);
     for (const { node, stale } of cluster().instances.values()) if (stale) tasks.pollNode(node);
     return collectFor('plan', plans);
   };
-  const onTrouble = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
+  const onProblem = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
   const audit = openAudit(config.audit.file, undefined, {
     syslog: config.audit.syslog,
     clock,
-    onTrouble,
+    onTrouble: onProblem,
     inventory,
   });
   const shells = createShells(
-    withGate(gate, { routeTo: links?.shell, audit, cluster: inventory.cluster, clock }),
+    withLivePolicy(gate, { routeTo: links?.shell, audit, cluster: inventory.cluster, clock }),
   );
   const self = thisProcess();
-  const others =
+  /** Tracks the actions that other consoles run on this cluster. */
+  const otherConsoles =
     links &&
     createOthers({
       topology,
@@ -213,14 +218,15 @@ export const createSession = ({
   const runner =
     links &&
     createRunner(
-      withGate<Omit<RunnerOptions, keyof Policy>>(gate, {
+      withLivePolicy<Omit<RunnerOptions, keyof Policy>>(gate, {
         topology,
         inventory,
         links,
         audit,
-        others,
+        others: otherConsoles,
         askObstacles: (plan) => collectFor('send', [plan]),
-        inspect: (to, units, how) => inspectUnits(to, units, { ...how, sudo: ssh.sudo }),
+        inspect: (connection, units, options) =>
+          inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
         cluster,
@@ -231,7 +237,7 @@ export const createSession = ({
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
-          // Otherwise a step that has failed would be recommended until the next look at the file.
+          // Otherwise a step that has failed would be recommended until the next read of the file.
           if (action.outcome !== undefined && !endedWell(action.outcome)) void observeAudit();
         },
       }),
@@ -257,27 +263,29 @@ export const createSession = ({
       sudo: ssh.sudo,
       sudoAsks: ssh.sudoAsks,
       ssh,
-      running: [...(runner?.running() ?? []), ...(others?.open() ?? [])],
+      running: [...(runner?.running() ?? []), ...(otherConsoles?.open() ?? [])],
       rollouts: rollouts?.running(),
     });
-  const stopReconsidering = reconsider(store, plan, clock);
+  const stopReplanning = reconsider(store, plan, clock);
 
-  let unresolved: UnresolvedWatch | undefined;
-  const recent = createRecent({
+  let unresolvedWatch: UnresolvedWatch | undefined;
+  const recentActions = createRecent({
     clock,
     self,
-    entries: () => unresolved?.entries() ?? [],
+    entries: () => unresolvedWatch?.entries() ?? [],
     state: store.getState,
     collect: tasks.collect,
   });
   let latestWait: Promise<unknown> | undefined;
   const showPlan = async (request: PlanRequest): Promise<void> => {
-    const planned = plan(request);
-    const steps = planned.steps.map((step) => step.plan);
-    const known = recent.of(steps, (all) => store.dispatch({ kind: 'recent', plan: planned, recent: all }));
-    store.dispatch({ kind: 'planned', plan: planned, recent: known });
+    const rolloutPlan = plan(request);
+    const steps = rolloutPlan.steps.map((step) => step.plan);
+    const auditLines = recentActions.of(steps, (lines) =>
+      store.dispatch({ kind: 'recent', plan: rolloutPlan, recent: lines }),
+    );
+    store.dispatch({ kind: 'planned', plan: rolloutPlan, recent: auditLines });
     store.dispatch({ kind: 'plan-asked', awaitsNodes: true });
-    const thisWait = waitAtMost(askObstacles(steps), PLAN_WAIT_MS, undefined, clock);
+    const thisWait = waitAtMost(refreshPlanFacts(steps), PLAN_WAIT_MS, undefined, clock);
     latestWait = thisWait;
     await thisWait;
     if (latestWait === thisWait) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
@@ -285,8 +293,8 @@ export const createSession = ({
 
   let stopWatchingAudit: (() => void) | undefined;
   const observeAudit = async (): Promise<void> => {
-    const observations = await readAuditFacts(config, clock.now(), onTrouble, facts());
-    if (stopWatchingAudit !== undefined) for (const one of observations) observe(one);
+    const observations = await readAuditFacts(config, clock.now(), onProblem, facts());
+    if (stopWatchingAudit !== undefined) for (const observation of observations) observe(observation);
   };
 
   return {
@@ -316,14 +324,14 @@ export const createSession = ({
         nowMs: clock.now(),
       });
       if (text === undefined) await observeAudit();
-      else onTrouble(text);
+      else onProblem(text);
     },
     /** Runs the collectors whose data only the events view shows. */
     collectEvents: () => {
       for (const { name } of inventory.nodes) tasks.fire(name, 'events');
     },
     start: () => {
-      stopFiring = store.subscribe((state, before) => {
+      unsubscribeTriggers = store.subscribe((state, before) => {
         for (const node of nodesToWake(state, before)) calm.wake(node);
         if (state.cluster !== before.cluster) tasks.fireOnFaults();
       });
@@ -339,7 +347,7 @@ export const createSession = ({
     },
     /** Refreshes the inputs of these plans: the actions of other consoles, start conditions, and dependencies. */
     askAbout: (plans: readonly Plan[]): Promise<unknown> =>
-      Promise.all([others?.refresh(), askObstacles(plans)]),
+      Promise.all([otherConsoles?.refresh(), refreshPlanFacts(plans)]),
     collect: tasks.collect,
     signalFeed: feeds.signalFeed,
     behindMs: poller.behindMs,
@@ -347,8 +355,9 @@ export const createSession = ({
     pollAll: () => {
       for (const { name } of inventory.nodes) tasks.pollNode(name);
     },
+    /** Starts to show the actions of other consoles that have no outcome in the audit log. */
     watchUnresolved: () => {
-      unresolved ??= watchUnresolved({
+      unresolvedWatch ??= watchUnresolved({
         file: config.audit.file,
         topology,
         inventory,
@@ -356,26 +365,26 @@ export const createSession = ({
         onAction: (action) => store.dispatch({ kind: 'action', action }),
         onInterrupted: async (rollout) => {
           // The plan for the rest must know whether the last step is still open.
-          if (rollout !== undefined) await others?.readAudit();
+          if (rollout !== undefined) await otherConsoles?.readAudit();
           store.dispatch({ kind: 'loaded', data: { interrupted: rollout } });
         },
         self,
       });
     },
-    /** Ends polling and the tracking of actions, then calls `also`. Resolves with the actions that had no outcome yet. */
-    stop: async (also?: () => Promise<void>): Promise<readonly Action[]> => {
-      stopReconsidering();
+    /** Ends polling and the tracking of actions, and calls `closeSsh`. Resolves with the actions without an outcome. */
+    stop: async (closeSsh?: () => Promise<void>): Promise<readonly Action[]> => {
+      stopReplanning();
       stopWatchingAudit?.();
       stopWatchingAudit = undefined;
-      unresolved?.close();
-      recent.close();
-      others?.close();
+      unresolvedWatch?.close();
+      recentActions.close();
+      otherConsoles?.close();
       feeds.close();
-      const ended = rollouts?.close();
+      const rolloutsClosed = rollouts?.close();
       const runnerClosed = runner
         ? waitAtMost(
             runner.close().then(async (actions) => {
-              await ended;
+              await rolloutsClosed;
               return actions;
             }),
             LAST_RECORDS_MS,
@@ -383,19 +392,24 @@ export const createSession = ({
             clock,
           )
         : undefined;
-      stopFiring();
+      unsubscribeTriggers();
       await poller.stop();
       const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS, undefined, clock);
-      const [unfinished] = await Promise.all([runnerClosed, prober.close(), also?.(), shellsEnded]);
+      const [unfinishedActions] = await Promise.all([
+        runnerClosed,
+        prober.close(),
+        closeSsh?.(),
+        shellsEnded,
+      ]);
       await waitAtMost(audit.settled(), LAST_RECORDS_MS, undefined, clock);
-      return unfinished?.kind === 'value' ? unfinished.value : [];
+      return unfinishedActions?.kind === 'value' ? unfinishedActions.value : [];
     },
   };
 };
 
 /** Defines the policy's fields as getters instead of copying them, because the policy may change during a session. */
-const withGate = <T extends object>(gate: Policy, options: T): T & Policy =>
+const withLivePolicy = <T extends object>(policy: Policy, options: T): T & Policy =>
   Object.defineProperties(options, {
-    readOnly: { get: () => gate.readOnly, enumerable: true },
-    needsReason: { get: () => gate.needsReason, enumerable: true },
+    readOnly: { get: () => policy.readOnly, enumerable: true },
+    needsReason: { get: () => policy.needsReason, enumerable: true },
   }) as T & Policy;

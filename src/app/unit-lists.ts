@@ -10,36 +10,39 @@ import { type AppState, topFrame } from '../state/state.ts';
 import type { UnitRow } from '../state/units.ts';
 import type { App } from './app.ts';
 
-const EVERY_MS = 5000;
+const MIN_INTERVAL_MS = 5000;
 /** The lists of a closed view are dropped at this age, so that it does not reopen with outdated states. */
-const KEPT_MS = 120_000;
+const MAX_AGE_MS = 120_000;
 /** The interval is at least this many times the duration of the last listing, to limit the load on systemd. */
-const REST_TIMES = 10;
+const INTERVAL_FACTOR = 10;
 const MAX_UNITS_OF_NODE = 2000;
 const MAX_UNITS = 100_000;
-const CURSOR_RESTS_MS = 250;
+const PREVIEW_DELAY_MS = 250;
 const PREVIEW_LINES = 60;
 
-const isOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
+const isUnitsViewOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
 
-/** `close` stops asking the nodes. */
+/** `close` stops querying the nodes. */
 export const serveUnitLists = (app: App, clock: Clock) => {
   const { store } = app;
-  const answers = new Map<NodeName, UnitList>();
-  const asked = new Set<NodeName>();
+  const listByNode = new Map<NodeName, UnitList>();
+  const nodesBeingRead = new Set<NodeName>();
   let log: UnitLog | undefined;
-  let previewed: { node: NodeName; unit: string; cancel?: CancelTimer } = { node: '', unit: '' };
+  let previewTarget: { node: NodeName; unit: string; cancel?: CancelTimer } = { node: '', unit: '' };
 
   const publish = (): void => {
     const { unitLists, unitLog, held } = store.getState();
     const hasChanged =
-      answers.size !== unitLists.size || [...answers].some(([node, list]) => unitLists.get(node) !== list);
-    const isNew = !held && hasChanged;
-    // A paused screen keeps its lines until the cursor moves.
-    if (isNew || (log !== unitLog && !(held && log && unitLog?.lines.length)))
+      listByNode.size !== unitLists.size ||
+      [...listByNode].some(([node, list]) => unitLists.get(node) !== list);
+    const updatesLists = !held && hasChanged;
+    // A paused (`held`) screen keeps its lines until the cursor moves, which clears `log`.
+    const isLogFrozen = held && log && unitLog?.lines.length;
+    const updatesLog = log !== unitLog && !isLogFrozen;
+    if (updatesLists || updatesLog)
       store.dispatch({
         kind: 'loaded',
-        data: { unitLists: isNew ? new Map(answers) : unitLists, unitLog: log },
+        data: { unitLists: updatesLists ? new Map(listByNode) : unitLists, unitLog: log },
       });
   };
 
@@ -57,55 +60,58 @@ export const serveUnitLists = (app: App, clock: Clock) => {
     },
   });
 
-  const preview = (row: UnitRow | undefined): void => {
+  /** Follows the log of this row's unit once the cursor has stopped on it. Empty names mean that no log is shown. */
+  const previewLog = (row: UnitRow | undefined): void => {
     const [node, unit] = row?.listed.isWatchable ? [row.node, row.listed.unit] : ['', ''];
     // The connection may have changed.
     journal.rebind();
-    if (node === previewed.node && unit === previewed.unit) return;
-    previewed.cancel?.();
+    if (node === previewTarget.node && unit === previewTarget.unit) return;
+    previewTarget.cancel?.();
     journal.close();
     log = undefined;
     const open = () => journal.open({ session: 0, mode: 'boot', parts: [{ node, units: [unit] }] });
-    previewed = { node, unit, cancel: unit ? clock.after(CURSOR_RESTS_MS, open) : undefined };
+    previewTarget = { node, unit, cancel: unit ? clock.after(PREVIEW_DELAY_MS, open) : undefined };
     queueMicrotask(publish);
   };
 
-  const ask = async (node: NodeName, maxUnits: number): Promise<void> => {
-    asked.add(node);
-    const request = { maxUnits, lastList: answers.get(node) };
+  const readList = async (node: NodeName, maxUnits: number): Promise<void> => {
+    nodesBeingRead.add(node);
+    const request = { maxUnits, lastList: listByNode.get(node) };
     const { unitList } = await app.collect(node, 'units-view', request);
-    asked.delete(node);
-    if (unitList !== undefined) answers.set(node, unitList);
-    if (asked.size === 0) publish();
+    nodesBeingRead.delete(node);
+    if (unitList !== undefined) listByNode.set(node, unitList);
+    if (nodesBeingRead.size === 0) publish();
   };
 
-  const askDue = (state: AppState): void => {
+  const readDueLists = (state: AppState): void => {
     const { nodes } = state.inventory;
     for (const { name } of nodes) {
-      const { atMs = -Infinity, tookMs = 0, lack } = answers.get(name) ?? {};
-      const dueMs = atMs + Math.max(EVERY_MS, REST_TIMES * tookMs);
-      if (isLinkUp(state, name) && !asked.has(name) && lack !== 'refused' && clock.monotonic() >= dueMs)
-        void ask(name, Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / nodes.length)));
+      const { atMs = -Infinity, tookMs = 0, lack } = listByNode.get(name) ?? {};
+      const dueMs = atMs + Math.max(MIN_INTERVAL_MS, INTERVAL_FACTOR * tookMs);
+      const canQuery = isLinkUp(state, name) && !nodesBeingRead.has(name) && lack !== 'refused';
+      if (canQuery && clock.monotonic() >= dueMs)
+        void readList(name, Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / nodes.length)));
     }
   };
 
-  const dropOld = ({ ui }: AppState): void => {
+  const dropOldLists = ({ ui }: AppState): void => {
     if (ui.stack.some(({ view }) => view === 'units')) return;
-    for (const [node, { atMs }] of answers) if (clock.monotonic() - atMs > KEPT_MS) answers.delete(node);
+    for (const [node, { atMs }] of listByNode)
+      if (clock.monotonic() - atMs > MAX_AGE_MS) listByNode.delete(node);
   };
 
-  // The store's clock ticks at least every five seconds, so this needs no timer. Many answers are shown together.
+  // The store's clock ticks at least every five seconds, so this needs no timer. New lists are published in batches.
   const unsubscribe = store.subscribe((state, before) => {
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
-    if (isOpen(state)) askDue(state);
-    else dropOld(state);
-    preview(selectedUnit(state));
+    if (isUnitsViewOpen(state)) readDueLists(state);
+    else dropOldLists(state);
+    previewLog(selectedUnit(state));
     if (isNewSecond) queueMicrotask(publish);
   });
 
   const close = (): void => {
     unsubscribe();
-    preview(undefined);
+    previewLog(undefined);
   };
   return { close };
 };

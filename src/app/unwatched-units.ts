@@ -1,4 +1,7 @@
-/** Plans and runs an action on a unit that is not watched. The unit becomes watched only after the confirmation. */
+/**
+ * Plans and runs an action on a unit that is not watched. The plan is made on a preview: a copy of the state to which
+ * the unit was added. The unit becomes watched only after the confirmation.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { type MoreUnit, withUnit } from '../config/more-units.ts';
@@ -35,14 +38,14 @@ const readForPlan = async (
   signal: AbortSignal,
 ): Promise<Observation[]> => {
   const plans = steps.flatMap(({ plan }) => (plan.target.node === node.name ? plan : []));
-  const due = collectors.filter(
+  const dueCollectors = collectors.filter(
     ({ dueAt, isNeededBy = () => true }) => dueAt?.includes('plan') && plans.some(isNeededBy),
   );
-  const answers = await Promise.all(due.map(({ ask }) => ask(signal, { plans })));
-  return answers.flatMap((answer) => (answer === undefined || answer.kind === 'view' ? [] : answer));
+  const results = await Promise.all(dueCollectors.map(({ ask }) => ask(signal, { plans })));
+  return results.flatMap((result) => (result === undefined || result.kind === 'view' ? [] : result));
 };
 
-const isKnown = (state: AppState, { unit, nodes }: MoreUnit): boolean =>
+const hasUnitFacts = (state: AppState, { unit, nodes }: MoreUnit): boolean =>
   nodes.every((node) => unitOn(state, node, unit) !== undefined);
 
 /** Whether the cursor is still on the row of the key press, and no input or dialog has opened since. */
@@ -59,8 +62,8 @@ const isStillWanted = (state: AppState, { unit, nodes, command }: EffectOf<'prev
 /** Returns the plan that the command requests in this state, or why it requests none. */
 const requestOf = (state: AppState, command: string): PlanRequest | string => {
   const binding = liveBindings(state).find((one) => one.command === command);
-  const available = binding && availability(state, binding);
-  if (typeof available === 'string') return available;
+  const availableOrReason = binding && availability(state, binding);
+  if (typeof availableOrReason === 'string') return availableOrReason;
   const [effect] = binding ? outcomeOf(binding.run(state)).effects : [];
   return effect?.kind === 'plan' ? effect.request : 'this command does not apply to the selected unit';
 };
@@ -74,9 +77,9 @@ const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-uni
   const { store } = app;
   const { unit, nodes, command } = effect;
   const config = withUnit(app.config(), effect);
-  const linkTo = (node: string) => (nodes.includes(node) ? app.links?.link(node) : undefined);
+  const connectionTo = (node: string) => (nodes.includes(node) ? app.links?.link(node) : undefined);
   const cluster = () => previewState(store.getState()).cluster;
-  const collectors = nodeCollectors(config, linkTo, { clock, also: [], cluster });
+  const collectors = nodeCollectors(config, connectionTo, { clock, also: [], cluster });
   let unitPreview: UnitPreview = {
     unit,
     nodes,
@@ -84,24 +87,25 @@ const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-uni
     inventory: config.inventory,
     observations: [],
   };
-  const add = async (read: (node: NodeCollector) => Promise<Observation[]>): Promise<boolean> => {
-    const found = await Promise.all(collectors.map(read));
+  /** Adds what `read` observes on each node. Resolves with false if the preview is no longer needed. */
+  const extendPreview = async (read: (node: NodeCollector) => Promise<Observation[]>): Promise<boolean> => {
+    const observations = await Promise.all(collectors.map(read));
     if (signal.aborted || !isStillWanted(store.getState(), effect)) return false;
-    unitPreview = { ...unitPreview, observations: [...unitPreview.observations, ...found.flat()] };
+    unitPreview = { ...unitPreview, observations: [...unitPreview.observations, ...observations.flat()] };
     store.dispatch({ kind: 'loaded', data: { unitPreview } });
     return true;
   };
-  if (!(await add((node) => readSnapshot(node, signal)))) return undefined;
+  if (!(await extendPreview((node) => readSnapshot(node, signal)))) return undefined;
   const state = previewState(store.getState());
-  if (!isKnown(state, effect) || !isStillWanted(state, effect)) return noDataText(effect);
+  if (!hasUnitFacts(state, effect) || !isStillWanted(state, effect)) return noDataText(effect);
   const request = requestOf(state, command);
   if (typeof request === 'string') return request;
   const plan = app.plan(request);
-  return (await add((node) => readForPlan(node, plan, signal))) ? request : undefined;
+  return (await extendPreview((node) => readForPlan(node, plan, signal))) ? request : undefined;
 };
 
 /** Resolves with whether the live facts have received the unit in time. */
-const untilKnown = async (
+const untilUnitFacts = async (
   { store }: App,
   clock: Clock,
   unit: MoreUnit,
@@ -109,7 +113,7 @@ const untilKnown = async (
 ): Promise<boolean> => {
   const { promise, resolve } = Promise.withResolvers<void>();
   const unsubscribe = store.subscribe((state) => {
-    if (isKnown(state, unit)) resolve();
+    if (hasUnitFacts(state, unit)) resolve();
   });
   const { kind } = await waitAtMost(promise, WAIT_MS, signal, clock);
   unsubscribe();
@@ -118,16 +122,16 @@ const untilKnown = async (
 
 /** `close` ends all waits, so that nothing is planned or sent afterwards. */
 export const serveUnwatchedUnits = (app: App, clock: Clock) => {
-  const closing = new AbortController();
+  const closeController = new AbortController();
   const refuse = (reason: string): void => app.store.dispatch({ kind: 'refused', reason });
   const handlers: EffectHandlers<'preview-unit' | 'watch-and-run'> = {
     'preview-unit': async (effect) => {
       // Watching a unit changes the configuration, which would have to wait for the running action.
       if (ownRunningRollouts(app.store.getState()).length > 0) return refuse(busyText(effect));
-      const reading = new AbortController();
-      const read = readPreview(app, clock, effect, reading.signal).catch(() => noDataText(effect));
-      const result = await waitAtMost(read, WAIT_MS, closing.signal, clock);
-      reading.abort();
+      const readController = new AbortController();
+      const read = readPreview(app, clock, effect, readController.signal).catch(() => noDataText(effect));
+      const result = await waitAtMost(read, WAIT_MS, closeController.signal, clock);
+      readController.abort();
       const request = result.kind === 'value' ? result.value : noDataText(effect);
       if (typeof request === 'string') refuse(request);
       else if (request !== undefined) await app.showPlan(request);
@@ -135,11 +139,13 @@ export const serveUnwatchedUnits = (app: App, clock: Clock) => {
     'watch-and-run': async (effect) => {
       const { unit, nodes, plan, reason } = effect;
       if (app.watchUnit({ unit, nodes }) === 'waits') return refuse(busyText(effect));
-      if (!(await untilKnown(app, clock, effect, closing.signal))) return refuse(noDataText(effect));
+      if (!(await untilUnitFacts(app, clock, effect, closeController.signal)))
+        return refuse(noDataText(effect));
       // The runner plans again on the live facts, which must know as much as the preview did.
       await app.askAbout(plan.steps.map((step) => step.plan));
-      if (!closing.signal.aborted) await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed });
+      if (!closeController.signal.aborted)
+        await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed });
     },
   };
-  return { handlers, close: () => closing.abort() };
+  return { handlers, close: () => closeController.abort() };
 };

@@ -19,60 +19,67 @@ import type { App } from './app.ts';
 
 /** No signal reports an update, so a node is read again after this time, ms. */
 const IDLE_EVERY_MS = 900_000;
-/** The same while the operator looks at the versions. In a large cluster, `perNodeMs` for each node is longer. */
-const IN_USE = { everyMs: 20_000, perNodeMs: 3000 };
-/** The same after a unit of the node has changed its state. A crash loop does that all the time. */
+/** The interval while the operator looks at the versions. In a large cluster, `perNodeMs` for each node is longer. */
+const WHILE_DISPLAYED = { everyMs: 20_000, perNodeMs: 3000 };
+/** The interval after a unit of the node has changed its state. A crash loop does that all the time. */
 const CHANGED_EVERY_MS = 10_000;
 /** In a large cluster, readings that nobody waits for begin at least this far apart, ms. */
 const SPACING_MS = 3000;
 
-/** `atMs` is monotonic. `units` shows whether the node has changed since. */
+/** `atMs` is monotonic. `units` is a fingerprint of the unit states, which shows whether they have changed since. */
 type Reading = { readonly atMs: number; readonly units: string };
 
-const unitStates = ({ bootId, units }: NodeUnits): string =>
+const unitsFingerprint = ({ bootId, units }: NodeUnits): string =>
   [bootId, ...units.filter(hasProcesses).map(({ stateChangeMs }) => stateChangeMs)].join();
 
-const isInUse = (state: AppState): boolean =>
+const areVersionsDisplayed = (state: AppState): boolean =>
   topFrame(state.ui).tab === 'versions' || isFilteringForUpdates(state);
 
-const intervalMs = (state: AppState, snapshot: NodeUnits, last: Reading): number => {
-  if (state.cluster.verdict === 'ok' && unitStates(snapshot) !== last.units) return CHANGED_EVERY_MS;
-  if (!isInUse(state)) return IDLE_EVERY_MS;
-  return Math.max(IN_USE.everyMs, IN_USE.perNodeMs * state.inventory.nodes.length);
+const intervalMs = (state: AppState, snapshot: NodeUnits, lastReading: Reading): number => {
+  if (state.cluster.verdict === 'ok' && unitsFingerprint(snapshot) !== lastReading.units)
+    return CHANGED_EVERY_MS;
+  if (!areVersionsDisplayed(state)) return IDLE_EVERY_MS;
+  return Math.max(WHILE_DISPLAYED.everyMs, WHILE_DISPLAYED.perNodeMs * state.inventory.nodes.length);
 };
 
 /** Returns the function that stops the reading. */
 export const serveVersions = (app: App, clock: Clock): (() => void) => {
   const { store } = app;
   const readings = new Map<NodeName, Reading>();
-  const closing = new AbortController();
+  const closeController = new AbortController();
   let isReading = false;
-  let lastBegunMs = -Infinity;
+  let lastStartMs = -Infinity;
 
   const readIfDue = async (node: NodeName): Promise<void> => {
     const state = store.getState();
     const snapshot = state.facts.units.get(node);
-    const link = isLinkUp(state, node) && app.links?.link(node);
-    const last = readings.get(node);
-    if (!link || !snapshot || closing.signal.aborted) return;
-    if (last && clock.monotonic() - last.atMs < intervalMs(state, snapshot, last)) return;
-    const isSpaced = state.inventory.nodes.length > SMALL_CLUSTER && !isInUse(state);
-    if (isSpaced && clock.monotonic() - lastBegunMs < SPACING_MS) return;
-    lastBegunMs = clock.monotonic();
-    readings.set(node, { atMs: clock.monotonic(), units: unitStates(snapshot) });
-    const answer = await readVersions(
-      shellOn(lowPriority(link), { signal: closing.signal }),
+    const connection = isLinkUp(state, node) && app.links?.link(node);
+    const lastReading = readings.get(node);
+    if (!connection || !snapshot || closeController.signal.aborted) return;
+    if (lastReading && clock.monotonic() - lastReading.atMs < intervalMs(state, snapshot, lastReading))
+      return;
+    const isSpaced = state.inventory.nodes.length > SMALL_CLUSTER && !areVersionsDisplayed(state);
+    if (isSpaced && clock.monotonic() - lastStartMs < SPACING_MS) return;
+    lastStartMs = clock.monotonic();
+    readings.set(node, { atMs: clock.monotonic(), units: unitsFingerprint(snapshot) });
+    const nodeVersions = await readVersions(
+      shellOn(lowPriority(connection), { signal: closeController.signal }),
       snapshot,
       clock,
     );
     const { versions } = store.getState();
-    if (answer && !closing.signal.aborted && !isDeepStrictEqual(answer, versions?.get(node)))
-      store.dispatch({ kind: 'loaded', data: { versions: new Map(versions).set(node, answer) } });
+    if (
+      nodeVersions &&
+      !closeController.signal.aborted &&
+      !isDeepStrictEqual(nodeVersions, versions?.get(node))
+    )
+      store.dispatch({ kind: 'loaded', data: { versions: new Map(versions).set(node, nodeVersions) } });
   };
   const dueMs = (state: AppState, node: NodeName): number => {
     const snapshot = state.facts.units.get(node);
-    const last = readings.get(node);
-    if (last && snapshot) return last.atMs + intervalMs(state, snapshot, last);
+    const lastReading = readings.get(node);
+    if (lastReading && snapshot) return lastReading.atMs + intervalMs(state, snapshot, lastReading);
+    // Nodes that were never read come first, beginning with those on the open page.
     return nodesOfOpenPage(state).includes(node) ? -1 : 0;
   };
   const readAll = async (state: AppState): Promise<void> => {
@@ -81,7 +88,7 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
       await readIfDue(name);
     isReading = false;
   };
-  // The store's clock ticks every few seconds. The first verdict and a boot need the nodes' time more.
+  // The store's clock ticks every few seconds. Reading waits for the first verdict and for the end of a boot.
   const unsubscribe = store.subscribe((state, before) => {
     const isNewSecond = Math.floor(state.nowMs / 1000) !== Math.floor(before.nowMs / 1000);
     if (isNewSecond && !isReading && !['unknown', 'starting'].includes(state.cluster.verdict))
@@ -89,6 +96,6 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
   });
   return () => {
     unsubscribe();
-    closing.abort();
+    closeController.abort();
   };
 };

@@ -26,7 +26,7 @@ const readLine = async ({ stdin, stopped }: CommandContext): Promise<string | un
  * Reads and drops input until no key is pressed for a while: keys that were meant for something else must not answer
  * the prompt, even if they end in a y. Ctrl-C stays a signal.
  */
-const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
+const discardTypeahead = ({ stdin, stopped }: CommandContext): Promise<void> =>
   new Promise((resolve) => {
     const timer = createQuietTimer();
     const end = (): void => {
@@ -36,9 +36,9 @@ const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
       stopped.removeEventListener('abort', end);
       resolve();
     };
-    const onData = (typed: Buffer | string): void => {
+    const onData = (input: Buffer | string): void => {
       timer.start(QUIET_MS, end);
-      if (typed.includes(CTRL_C)) process.kill(process.pid, 'SIGINT');
+      if (input.includes(CTRL_C)) process.kill(process.pid, 'SIGINT');
     };
     stopped.addEventListener('abort', end, { once: true });
     stdin.setRawMode(true);
@@ -46,21 +46,22 @@ const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
     timer.start(QUIET_MS, end);
   });
 
-/** Prompts on stderr. Resolves with true only for an explicit yes or, if `typed` is set, for exactly that text. */
+/** Prompts on stderr. Resolves with true only for an explicit yes or, if `requiredName` is set, for exactly that text. */
 export const askConfirmation = async (
   context: CommandContext,
-  typed: string | undefined,
+  requiredName: string | undefined,
   riskText: string,
   banner: string | undefined,
 ): Promise<boolean> => {
   const { stderr } = context;
   // The operator can read the plan meanwhile. The prompt appears only when input is no longer discarded.
-  await untilQuiet(context);
-  const prompt = typed === undefined ? 'Continue? [y/N] ' : `${riskText}Type ${typed} to continue: `;
+  await discardTypeahead(context);
+  const prompt =
+    requiredName === undefined ? 'Continue? [y/N] ' : `${riskText}Type ${requiredName} to continue: `;
   stderr.write(banner === undefined ? prompt : `[${banner}] ${prompt}`);
-  const answer = await readLine(context);
-  if (answer === undefined) stderr.write('\n');
-  return typed === undefined ? /^y(?:es)?$/iu.test(answer ?? '') : answer === typed;
+  const input = await readLine(context);
+  if (input === undefined) stderr.write('\n');
+  return requiredName === undefined ? /^y(?:es)?$/iu.test(input ?? '') : input === requiredName;
 };
 
 /**
@@ -84,10 +85,10 @@ export const readHidden = async (
 ): Promise<string | undefined> => {
   const child = spawn('sh', ['-c', READ_HIDDEN, 'sh', prompt], { stdio: ['inherit', 'pipe', terminal] });
   onChild?.(child);
-  const ended = new Promise<boolean>((resolve) => {
+  const succeeded = new Promise<boolean>((resolve) => {
     child.once('error', () => resolve(false));
     child.once('exit', (code) => resolve(code === 0));
   });
   const input = child.stdout === null ? '' : await text(child.stdout).catch(() => '');
-  return (await ended) ? input : undefined;
+  return (await succeeded) ? input : undefined;
 };

@@ -25,14 +25,15 @@ import {
 } from './command-line/flags.ts';
 import { readConfig } from './load-config.ts';
 
-const userWord = ({ user }: AuditEntry): string =>
+const userLabel = ({ user }: AuditEntry): string =>
   user.sudoUser === undefined ? user.name : `${user.sudoUser} as ${user.name}`;
 
 const outcomeText = ({ end, reason }: AuditEntry): string => {
-  const why = reason === undefined ? '' : ` (reason: ${reason})`;
-  if (end === undefined) return `no result recorded${why}`;
+  const reasonSuffix = reason === undefined ? '' : ` (reason: ${reason})`;
+  if (end === undefined) return `no result recorded${reasonSuffix}`;
   const result = end.words === '' ? end.outcome : end.words;
-  return `${end.outcome === 'succeeded' || result === end.outcome ? '' : `${end.outcome}: `}${result}${why}`;
+  const prefix = end.outcome === 'succeeded' || result === end.outcome ? '' : `${end.outcome}: `;
+  return `${prefix}${result}${reasonSuffix}`;
 };
 
 /** One line per action: when, who, what, how long it took, and how it ended. Nothing wraps, also on a terminal. */
@@ -43,7 +44,7 @@ export const auditLines = (
   alignColumns(
     entries.map((entry) => [
       formatDateTime(entry.atMs, offsetMinutes(entry.atMs)),
-      userWord(entry),
+      userLabel(entry),
       `${(entry.targets ? undefined : entry.own) ?? entry.verb} ${entry.target}`,
       entry.end?.durationMs === undefined ? '-' : `${formatTook(entry.end.durationMs)} in total`,
       sanitiseLine(outcomeText(entry), Number.POSITIVE_INFINITY),
@@ -97,10 +98,12 @@ export const readEntries = async (path: string, { stderr }: CommandContext): Pro
   }
 };
 
-export const warnSkipped = (bad: number, { stderr }: CommandContext): void => {
-  const [is, was] = bad === 1 ? ['is', 'was'] : ['are', 'were'];
-  if (bad > 0)
-    stderr.write(`plasmatop: ${plural(bad, 'line')} of the audit log ${is} not valid and ${was} skipped\n`);
+export const warnSkipped = (invalidCount: number, { stderr }: CommandContext): void => {
+  const [is, was] = invalidCount === 1 ? ['is', 'was'] : ['are', 'were'];
+  if (invalidCount > 0)
+    stderr.write(
+      `plasmatop: ${plural(invalidCount, 'line')} of the audit log ${is} not valid and ${was} skipped\n`,
+    );
 };
 
 export const command = defineCommand({
@@ -137,8 +140,8 @@ export const command = defineCommand({
     const path = flags.file ?? readConfig(context).audit.file;
     const { entries, bad } = await readEntries(resolve(cwd, path), context);
     const filter = { ...flags, sinceMs: flags.since?.(clock.now()) };
-    const selected = entries.filter((entry) => isWanted(entry, filter)).slice(-(flags.lines ?? 0));
-    const lines = flags.json ? selected.map(auditJson) : auditLines(selected, utcOffsetMinutes);
+    const selectedEntries = entries.filter((entry) => isWanted(entry, filter)).slice(-(flags.lines ?? 0));
+    const lines = flags.json ? selectedEntries.map(auditJson) : auditLines(selectedEntries, utcOffsetMinutes);
     for (const line of lines) stdout.write(`${line}\n`);
     warnSkipped(bad, context);
     return exitCode.ok;

@@ -8,10 +8,13 @@ import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { Network } from '../observe/network.ts';
 import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from './command-line/flags.ts';
 
-/** `Own`: the flags of the command. `Word`: the type of its arguments. */
-export type CommandContext<Own extends Flags = Record<never, never>, Word = string> = Environment & {
-  readonly flags: FlagValues<Omit<SharedFlags, keyof Own>> & FlagValues<Own>;
-  readonly words: readonly Word[];
+/** `CommandFlags`: the flags of the command. `Argument`: the type of its arguments. */
+export type CommandContext<
+  CommandFlags extends Flags = Record<never, never>,
+  Argument = string,
+> = Environment & {
+  readonly flags: FlagValues<Omit<SharedFlags, keyof CommandFlags>> & FlagValues<CommandFlags>;
+  readonly words: readonly Argument[];
   /** Copied from the command's definition. */
   readonly takesFleet?: true;
   readonly stdin: NodeJS.ReadStream;
@@ -72,16 +75,16 @@ export type HelpSection = {
 };
 
 /** The definition of a command, from which the parser, help, man page, docs/commands.md and completion are derived. */
-type CommandSpec<Own extends Flags, Word> = {
+type CommandSpec<CommandFlags extends Flags, Argument> = {
   /** The command's arguments; absent if it takes none. `usage`: `TARGET…`, `[FILE]`. */
   readonly words?: {
     readonly usage: string;
     /** The type of the first argument, if that is a subcommand. */
-    readonly first?: ValueType<Word>;
-    readonly type: ValueType<Word>;
+    readonly first?: ValueType<Argument>;
+    readonly type: ValueType<Argument>;
     readonly many?: true;
   };
-  readonly flags: Own;
+  readonly flags: CommandFlags;
   /** The global flags that this command does not accept. */
   readonly without?: readonly (keyof typeof everywhere)[];
   readonly sections?: readonly HelpSection[];
@@ -94,7 +97,7 @@ type CommandSpec<Own extends Flags, Word> = {
   /** The command accepts a configuration whose nodes only Prometheus knows. */
   readonly takesFleet?: true;
   /** Resolves with the exit code, or rejects with a `Refusal`. */
-  run(context: CommandContext<Own, Word>): Promise<number>;
+  run(context: CommandContext<CommandFlags, Argument>): Promise<number>;
 };
 
 export type Command = Omit<CommandSpec<Flags, unknown>, 'run'> & {
@@ -102,8 +105,8 @@ export type Command = Omit<CommandSpec<Flags, unknown>, 'run'> & {
 };
 
 /** Gives `run` the types of the command's own flags and arguments. The parser has read them by these types. */
-export const defineCommand = <const Own extends Flags, Word = string>(
-  spec: CommandSpec<Own, Word>,
+export const defineCommand = <const CommandFlags extends Flags, Argument = string>(
+  spec: CommandSpec<CommandFlags, Argument>,
 ): Command => spec as unknown as Command;
 
 /** An expected failure of a command. The message is printed on stderr unchanged; it is empty if already reported. */
@@ -118,8 +121,13 @@ export class Refusal extends Error {
 
 /** Builds the error for a problem and its remedy. Both are sanitised, because they may quote input or a node. */
 export const refusal = (message: string, remedy: string, code: number = exitCode.usage): Refusal => {
-  const [what, todo] = [message, remedy].map((text) => sanitiseLine(text, Number.POSITIVE_INFINITY));
-  return new Refusal(todo === '' ? `plasmatop: ${what}` : `plasmatop: ${what}\n  ${todo}`, code);
+  const [cleanMessage, cleanRemedy] = [message, remedy].map((text) =>
+    sanitiseLine(text, Number.POSITIVE_INFINITY),
+  );
+  return new Refusal(
+    cleanRemedy === '' ? `plasmatop: ${cleanMessage}` : `plasmatop: ${cleanMessage}\n  ${cleanRemedy}`,
+    code,
+  );
 };
 
 /** Builds the error for an invalid configuration or topology. */

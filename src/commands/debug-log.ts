@@ -33,27 +33,27 @@ const openPrivate = (file: string): { readonly handle: number; readonly size: nu
 
 /** Writes at once, so that the last lines before a crash are kept. Throws if the file cannot be written. */
 const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options) => {
-  let open: ReturnType<typeof openPrivate> | undefined = openPrivate(file);
+  let openFile: ReturnType<typeof openPrivate> | undefined = openPrivate(file);
   const close = (): void => {
-    if (open !== undefined) closeSync(open.handle);
-    open = undefined;
+    if (openFile !== undefined) closeSync(openFile.handle);
+    openFile = undefined;
   };
   const write = (note: DebugNote): void => {
-    if (open === undefined) return;
-    const clipped = Object.entries(note).map(([key, value]) => [
+    if (openFile === undefined) return;
+    const clippedFields = Object.entries(note).map(([key, value]) => [
       key,
       typeof value === 'string' ? value.slice(0, LINE_CHARS) : value,
     ]);
-    const line = `${JSON.stringify({ at: new Date(now()).toISOString(), ...Object.fromEntries(clipped) })}\n`;
+    const line = `${JSON.stringify({ at: new Date(now()).toISOString(), ...Object.fromEntries(clippedFields) })}\n`;
     const bytes = Buffer.byteLength(line);
     try {
-      if (open.size > 0 && open.size + bytes > maxBytes) {
+      if (openFile.size > 0 && openFile.size + bytes > maxBytes) {
         close();
         renameSync(file, `${file}.1`);
-        open = openPrivate(file);
+        openFile = openPrivate(file);
       }
-      writeSync(open.handle, line);
-      open = { ...open, size: open.size + bytes };
+      writeSync(openFile.handle, line);
+      openFile = { ...openFile, size: openFile.size + bytes };
     } catch {
       // A full disk ends the log, but must not end the command.
       close();
@@ -78,26 +78,26 @@ export const withDebugLog = async (
   try {
     log = openDebugLog(options);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const reason = error instanceof Error ? error.message : String(error);
     const remedy = 'Name a file that you may write to.';
-    throw refusal(`cannot write the debug log: ${why}`, remedy, exitCode.cannotCreate);
+    throw refusal(`cannot write the debug log: ${reason}`, remedy, exitCode.cannotCreate);
   }
   const onNote = (note: unknown): void => log.write(note as DebugNote);
-  const crashed = (error: unknown): void => log.write(errorNote(error));
+  const logError = (error: unknown): void => log.write(errorNote(error));
   debugChannel.subscribe(onNote);
   // Unlike `uncaughtException`, this event does not change how the error is handled.
-  process.on('uncaughtExceptionMonitor', crashed);
+  process.on('uncaughtExceptionMonitor', logError);
   log.write({ what: 'start', ...start, node: process.version, system: `${platform()} ${arch()}` });
   try {
     const code = await run();
     log.write({ what: 'end', code });
     return code;
   } catch (error) {
-    crashed(error);
+    logError(error);
     throw error;
   } finally {
     debugChannel.unsubscribe(onNote);
-    process.off('uncaughtExceptionMonitor', crashed);
+    process.off('uncaughtExceptionMonitor', logError);
     log.close();
   }
 };

@@ -25,8 +25,8 @@ const scenarioName = choice(
 
 /** Copies the demo's configuration. It overwrites only a file that an earlier demo wrote. */
 const copyConfig = async (from: string, to: string): Promise<void> => {
-  const before = await readFile(to, 'utf8').catch(() => '');
-  if (before !== '' && !before.startsWith('cluster: demo\n')) {
+  const existingText = await readFile(to, 'utf8').catch(() => '');
+  if (existingText !== '' && !existingText.startsWith('cluster: demo\n')) {
     const remedy = 'The file was not changed. Choose another file.';
     throw refusal(`--config-out ${to}: this file exists and was not written by a demo`, remedy);
   }
@@ -86,8 +86,8 @@ export const command = defineCommand({
         await untilAborted(stopped);
         return exitCode.ok;
       }
-      const watching = { ...context, flags: { ...flags, config: cluster.configFile } };
-      const config = { ...readConfig(watching), hint: cluster.world.scenario.hint };
+      const consoleContext = { ...context, flags: { ...flags, config: cluster.configFile } };
+      const config = { ...readConfig(consoleContext), hint: cluster.world.scenario.hint };
       const { runConsole } = await import('./console/console.ts');
       const { loadPast } = await import('../demo/past.ts');
       // The recordings go into the demo's temporary directory, so that they are removed with it.
@@ -95,7 +95,7 @@ export const command = defineCommand({
       return await runConsole(
         { ...config, record: { ...config.record, directory } },
         'demo',
-        watching,
+        consoleContext,
         ({ store }) => {
           loadPast(store, cluster.world);
           return { stop: () => {} };

@@ -53,13 +53,13 @@ export const withApp = async <Result>(
   }
 };
 
-/** The time for one batch of `AT_ONCE` nodes to log in and send their first data. */
+/** The time for one batch of `LOGIN_BATCH_SIZE` nodes to log in and send their first data. */
 const FIRST_DATA_MS = 15_000;
-const AT_ONCE = 8;
+const LOGIN_BATCH_SIZE = 8;
 const FIRST_DATA_MAX_MS = 60_000;
 
 /** Returns how long this number of nodes may take to log in and answer. */
-export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(nodes / AT_ONCE);
+export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(nodes / LOGIN_BATCH_SIZE);
 
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
@@ -70,28 +70,28 @@ export const untilAborted = async (signal: AbortSignal): Promise<void> => {
 };
 
 /**
- * Waits until `holds` accepts the state, the time is up, or a signal comes. Time in which this process could not run
- * does not count.
+ * Waits until `isSatisfied` accepts the state, the time is up, or a signal comes. Time in which this process could not
+ * run does not count.
  */
 export const untilState = (
   store: AppStore,
-  holds: (state: AppState) => boolean,
+  isSatisfied: (state: AppState) => boolean,
   timeoutMs: number,
   { clock, stopped }: Pick<CommandContext, 'clock' | 'stopped'>,
 ): Promise<'holds' | 'timeout' | 'stopped'> =>
   new Promise((resolve) => {
     const end = (result: 'holds' | 'timeout' | 'stopped'): void => {
       unsubscribe();
-      endDeadline();
+      cancelDeadline();
       stopped.removeEventListener('abort', onStopped);
       resolve(result);
     };
     const check = (state: AppState): void => {
-      if (holds(state)) end('holds');
+      if (isSatisfied(state)) end('holds');
     };
     const onStopped = (): void => end('stopped');
     const unsubscribe = store.subscribe(check);
-    const endDeadline = clock.afterServed(timeoutMs, () => end('timeout'));
+    const cancelDeadline = clock.afterServed(timeoutMs, () => end('timeout'));
     stopped.addEventListener('abort', onStopped, { once: true });
     if (stopped.aborted) onStopped();
     else check(store.getState());
@@ -102,23 +102,23 @@ const TEMPORARY_FAILURES: readonly SshFailureKind[] = ['timeout', 'closed', 'bus
 
 /**
  * True when every check has enough results for a verdict and, with `usesSsh`, every node has sent a systemd snapshot or
- * failed to connect. The nodes in `needed` must also be connected, unless their failure is permanent.
+ * failed to connect. The nodes in `requiredNodes` must also be connected, unless their failure is permanent.
  */
 export const isFirstPollComplete = (
   { inventory, facts, options }: Cluster,
   usesSsh: boolean,
-  needed: readonly NodeName[] = [],
+  requiredNodes: readonly NodeName[] = [],
 ): boolean => {
-  const hasAnswered = (name: NodeName): boolean => {
-    const link = facts.links.get(name);
-    const failure = sshFailureOf(link);
-    if (!needed.includes(name)) return facts.units.has(name) || failure !== undefined;
+  const hasResponded = (name: NodeName): boolean => {
+    const connection = facts.links.get(name);
+    const failure = sshFailureOf(connection);
+    if (!requiredNodes.includes(name)) return facts.units.has(name) || failure !== undefined;
     return failure
       ? !TEMPORARY_FAILURES.includes(failure.kind)
-      : facts.units.has(name) && link?.state === 'up';
+      : facts.units.has(name) && connection?.state === 'up';
   };
   return (
     [...facts.checks.values()].every((check) => hasEnoughResults(check, options)) &&
-    inventory.nodes.every(({ name, ssh }) => !usesSsh || ssh === undefined || hasAnswered(name))
+    inventory.nodes.every(({ name, ssh }) => !usesSsh || ssh === undefined || hasResponded(name))
   );
 };

@@ -1,7 +1,8 @@
 /** Loads the configuration that the flags select, and discovers the services if it describes none. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { type LoadedConfig, type LoadOptions, loadConfig } from '../config/load.ts';
+import { type LoadedConfig, loadConfig } from '../config/load.ts';
+import type { LoadOptions } from '../config/load-inputs.ts';
 import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { pause } from '../lib/pause.ts';
@@ -25,14 +26,14 @@ export const hasConfig = (context: CommandContext): boolean =>
  */
 export const tryConfig = (
   { env, cwd, home, flags, stdout }: CommandContext,
-  found?: string,
+  configFile?: string,
   discovered?: LoadOptions['discovered'],
 ): LoadedConfig =>
   loadConfig({
     env,
     cwd,
     home,
-    found,
+    found: configFile,
     discovered,
     file: flags.config,
     nodes: flags.nodes,
@@ -61,12 +62,12 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
   throw refusal('this configuration lists no nodes, only a Prometheus', remedy, exitCode.config);
 };
 
-const isEmpty = (config: Config): boolean => config.topology.services.length === 0;
+const hasNoServices = (config: Config): boolean => config.topology.services.length === 0;
 
 /** Returns the error text for an empty discovery, with the first ssh failure if there is one. */
-const noServices = (links: Links | undefined): string => {
-  const failures = [...(links?.states() ?? [])].flatMap(([node, link]) => {
-    const failure = sshFailureOf(link);
+const noServicesText = (links: Links | undefined): string => {
+  const failures = [...(links?.states() ?? [])].flatMap(([node, connection]) => {
+    const failure = sshFailureOf(connection);
     return failure === undefined ? [] : [`  ${node}  ${failure.detail}\n    ${failure.remedy}\n`];
   });
   return `plasmatop: no service was found on the nodes\n${failures[0] ?? '  describe the services in a topology file\n'}`;
@@ -80,21 +81,21 @@ export const searchConfig = async (
   context: CommandContext,
   giveUp = AbortSignal.abort(),
 ): Promise<Config> => {
-  const written = readConfig(context);
-  if (!written.needsDiscovery) return written;
+  const fileConfig = readConfig(context);
+  if (!fileConfig.needsDiscovery) return fileConfig;
   const { RETRY_MS, search } = await import('./discover/find-services.ts');
-  const links = openLinks(written, context);
+  const links = openLinks(fileConfig, context);
   try {
-    let config = readConfig(context, await search(written, links, context));
-    const why = noServices(links);
-    if (isEmpty(config)) context.stderr.write(why);
-    while (isEmpty(config) && !giveUp.aborted) {
+    let config = readConfig(context, await search(fileConfig, links, context));
+    const firstErrorText = noServicesText(links);
+    if (hasNoServices(config)) context.stderr.write(firstErrorText);
+    while (hasNoServices(config) && !giveUp.aborted) {
       if (links?.hasGivenUp()) {
-        if (noServices(links) !== why) context.stderr.write(noServices(links));
+        if (noServicesText(links) !== firstErrorText) context.stderr.write(noServicesText(links));
         break;
       }
       await pause(RETRY_MS, giveUp);
-      if (!giveUp.aborted) config = readConfig(context, await search(written, links, context));
+      if (!giveUp.aborted) config = readConfig(context, await search(fileConfig, links, context));
     }
     return config;
   } finally {
@@ -105,6 +106,6 @@ export const searchConfig = async (
 /** Like `searchConfig`, but throws a `Refusal` if no service is known. */
 export const loadConfigFor = async (context: CommandContext, giveUp?: AbortSignal): Promise<Config> => {
   const config = await searchConfig(context, giveUp);
-  if (isEmpty(config)) throw new Refusal('', exitCode.config);
+  if (hasNoServices(config)) throw new Refusal('', exitCode.config);
   return config;
 };

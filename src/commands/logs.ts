@@ -37,10 +37,11 @@ import { loadConfigFor } from './load-config.ts';
 import { asciiOnly, droppingWriter } from './output.ts';
 import { hasSsh, readNodeWord, readTargets } from './targets.ts';
 
-const LATE_MS = 1000;
+/** A snapshot that took longer than this is too imprecise to measure the node's clock. */
+const SLOW_SNAPSHOT_MS = 1000;
 /** The first lines of all nodes are sorted together. A node that has not answered by then is not waited for. */
-const FIRST_MS = 3000;
-const LINES = 100;
+const FIRST_LINES_WAIT_MS = 3000;
+const DEFAULT_LINES = 100;
 /** With --since all lines are wanted, up to this limit. */
 const LINES_SINCE = 20_000;
 const LINES_GREP = 1000;
@@ -51,8 +52,8 @@ const LEVELS = ['emerg', 'alert', 'crit', 'err', 'warning', 'notice', 'info', 'd
 
 const level: ValueType<number> = {
   placeholder: 'LEVEL',
-  read: (typed) => {
-    const number = LEVELS.findIndex((name, at) => typed === name || typed === String(at));
+  read: (input) => {
+    const number = LEVELS.findIndex((name, index) => input === name || input === String(index));
     return number >= 0 ? number : new NotA('a level', `Choose one of: ${LEVELS.join(', ')}, or 0 to 7.`);
   },
   offers: LEVELS,
@@ -61,10 +62,10 @@ const level: ValueType<number> = {
 /** The syntax of a pattern is checked only on the nodes, because journalctl's PCRE2 accepts more than JavaScript. */
 const pattern: ValueType<string> = {
   placeholder: 'PATTERN',
-  read: (typed) =>
-    typed === '' || typed.length > PATTERN_CHARS || /\p{Control}/u.test(typed)
+  read: (input) =>
+    input === '' || input.length > PATTERN_CHARS || /\p{Control}/u.test(input)
       ? new NotA('a pattern', `Write one line of 1 to ${PATTERN_CHARS} characters.`)
-      : typed,
+      : input,
 };
 
 const flags = {
@@ -72,7 +73,7 @@ const flags = {
   lines: {
     type: wholeNumber(0, 100_000),
     short: 'n',
-    help: `the newest N lines in total (default ${LINES}; with --since ${LINES_SINCE}; with --grep ${LINES_GREP})`,
+    help: `the newest N lines in total (default ${DEFAULT_LINES}; with --since ${LINES_SINCE}; with --grep ${LINES_GREP})`,
   },
   grep: {
     type: pattern,
@@ -88,10 +89,24 @@ const flags = {
 
 type Context = CommandContext<typeof flags>;
 
+/** The nodes that the values of --node select, or all nodes if there are none. */
+const nodeTargets = (nodeArgs: readonly string[], { inventory }: Config): readonly ActionTarget[] => {
+  const names =
+    nodeArgs.length > 0
+      ? nodeArgs.flatMap((arg) => readNodeWord(arg, inventory))
+      : inventory.nodes.map(({ name }) => name);
+  return names.map((node) => ({ kind: 'node', node }));
+};
+
+const defaultLineCount = ({ grep, since }: Context['flags']): number => {
+  if (grep) return LINES_GREP;
+  return since ? LINES_SINCE : DEFAULT_LINES;
+};
+
 /** The units to read on each node, and the nodes that are left out because they have no ssh. Throws a `Refusal`. */
 export const chooseJournals = (
   targetArgs: readonly string[],
-  only: readonly string[],
+  nodeArgs: readonly string[],
   config: Config,
   isSearch = false,
 ): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
@@ -100,21 +115,18 @@ export const chooseJournals = (
   // `start` takes everything that has a journal: services, steps and nodes.
   const targets: readonly ActionTarget[] =
     targetArgs.length > 0
-      ? readTargets('start', targetArgs, only, config).targets
-      : (only.length > 0
-          ? only.flatMap((word) => readNodeWord(word, config.inventory))
-          : config.inventory.nodes.map(({ name }) => name)
-        ).map((node) => ({ kind: 'node', node }));
-  const all = [...Map.groupBy(targets, ({ node }) => node)].map(([node, own]) => ({
+      ? readTargets('start', targetArgs, nodeArgs, config).targets
+      : nodeTargets(nodeArgs, config);
+  const allParts = [...Map.groupBy(targets, ({ node }) => node)].map(([node, targetsOnNode]) => ({
     node,
     // An empty list of units searches the node's whole journal.
     units:
-      isSearch && own.some(({ kind }) => kind === 'node')
+      isSearch && targetsOnNode.some(({ kind }) => kind === 'node')
         ? []
-        : [...new Set(own.flatMap((target) => unitsOfTarget(config, target)))],
+        : [...new Set(targetsOnNode.flatMap((target) => unitsOfTarget(config, target)))],
   }));
-  const parts = all.filter(({ node }) => hasSsh(config, node));
-  const leftOut = all.map(({ node }) => node).filter((node) => !hasSsh(config, node));
+  const parts = allParts.filter(({ node }) => hasSsh(config, node));
+  const leftOut = allParts.map(({ node }) => node).filter((node) => !hasSsh(config, node));
   if (parts.length > 0) return { parts, leftOut };
   const message = config.ssh.enabled
     ? `no ssh to ${sentenceList(leftOut)}`
@@ -124,10 +136,10 @@ export const chooseJournals = (
 
 /** Returns the number of lines, and the query for each node. `nowMs`: when the command began. */
 export const narrowJournal = (
-  { follow = false, since, grep, priority, boot, ...given }: Context['flags'],
+  { follow = false, since, grep, priority, boot, ...otherFlags }: Context['flags'],
   nowMs: number,
 ) => {
-  const { lines = grep ? LINES_GREP : since ? LINES_SINCE : LINES } = given;
+  const lines = otherFlags.lines ?? defaultLineCount({ grep, since });
   const fromMs = since?.(nowMs);
   const ask = ({ units }: LogPart, atMs: number): JournalAsk => ({
     units,
@@ -146,9 +158,9 @@ const logs = async (context: Context): Promise<number> => {
   if (flags.follow && flags.boot) throw refusal('an earlier boot cannot be followed', 'Remove -f or -b.');
   const { grep } = flags;
   if (grep !== undefined && flags.follow) throw refusal('--grep does not go with -f', 'Remove one of them.');
-  const narrowed = narrowJournal(flags, clock.now());
+  const query = narrowJournal(flags, clock.now());
   const config = await loadConfigFor(context);
-  const { parts: wanted, leftOut } = chooseJournals(
+  const { parts: requestedParts, leftOut } = chooseJournals(
     context.words,
     flags.node ?? [],
     config,
@@ -158,11 +170,11 @@ const logs = async (context: Context): Promise<number> => {
     stderr.write(`plasmatop: not reading these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
 
   let sessions: LogSessions | undefined;
-  const names = wanted.map(({ node }) => node);
+  const names = requestedParts.map(({ node }) => node);
   const links = connect(config, context, names, (node, state) => sessions?.onLink(node, state));
   try {
-    const snapshots = await takeSnapshots(links, wanted, context);
-    const parts = wanted.map((part) => ({
+    const snapshots = await takeSnapshots(links, requestedParts, context);
+    const parts = requestedParts.map((part) => ({
       ...part,
       units: realNames(snapshots.get(part.node), part.units),
     }));
@@ -171,14 +183,14 @@ const logs = async (context: Context): Promise<number> => {
       ? rowJson
       : (row: LogRow) => (config.ui.ascii ? asciiOnly(rowLine(row)) : rowLine(row));
     const print = (rows: readonly LogRow[]): string => rows.map((row) => `${format(row)}\n`).join('');
-    const reader = { ...narrowed, links, config, parts, merge: createLogMerge(snapshots), print };
+    const reader = { ...query, links, config, parts, merge: createLogMerge(snapshots), print };
     if (!flags.follow) {
       // A search that leaves out a node cannot say that nothing matches.
-      const isWhole = (await printOnce(reader, context)) && (grep === undefined || leftOut.length === 0);
-      return isWhole ? exitCode.ok : exitCode.unknown;
+      const isComplete = (await printOnce(reader, context)) && (grep === undefined || leftOut.length === 0);
+      return isComplete ? exitCode.ok : exitCode.unknown;
     }
-    return await followUntilStopped(reader, context, (opened) => {
-      sessions = opened;
+    return await followUntilStopped(reader, context, (openedSessions) => {
+      sessions = openedSessions;
     });
   } finally {
     sessions?.close();
@@ -226,16 +238,17 @@ const takeSnapshots = async (
 ): Promise<Snapshots> => {
   const timeoutMs = loginMs(parts.length);
   const snapshots = new Map<NodeName, NodeUnits>();
-  const takeOn = async ({ node, units }: LogPart): Promise<void> => {
-    const link = links.link(node);
-    const take = async () => link && takeSnapshot(link, units, { clock, timeoutMs, signal: stopped });
+  const snapshotNode = async ({ node, units }: LogPart): Promise<void> => {
+    const connection = links.link(node);
+    const take = async () =>
+      connection && takeSnapshot(connection, units, { clock, timeoutMs, signal: stopped });
     const first = await take();
     // A slow login would be mistaken for a clock offset and put the node's lines out of order, so it is measured again.
-    const isLate = first?.ok && clock.now() - first.snapshot.atMs > LATE_MS;
+    const isLate = first?.ok && clock.now() - first.snapshot.atMs > SLOW_SNAPSHOT_MS;
     const result = isLate ? await take() : first;
     if (result?.ok) snapshots.set(node, result.snapshot);
   };
-  await Promise.all(parts.map(takeOn));
+  await Promise.all(parts.map(snapshotNode));
   return snapshots;
 };
 
@@ -256,46 +269,46 @@ const printOnce = async (
   const { grep: pattern, since, boot, priority } = context.flags;
   const nowMs = clock.now();
   const withinMs = since === undefined ? SEARCH_HOURS * 3_600_000 : Math.max(0, nowMs - since(nowMs));
-  const how = { sudo: config.ssh.sudo, signal: stopped };
+  const readOptions = { sudo: config.ssh.sudo, signal: stopped };
   const batches = new Map<NodeName, LogBatch>();
   const sources: LogSource[] = [];
-  const found = (batch: LogBatch, source: LogSource): void => {
+  const onBatch = (batch: LogBatch, source: LogSource): void => {
     batches.set(batch.node, batch);
     sources.push(source);
     if (source.state === 'failed') reportFailure(context, batch.node, source);
   };
   const readPart = async (part: LogPart): Promise<void> => {
-    const link = links.link(part.node);
-    const shell = link && shellOn(link, { signal: stopped });
-    const read = shell && (await readJournal(shell, ask(part, clock.now()), how.sudo));
-    const { entries = [], trouble } = read ?? {};
-    const ofFiles = { ...ask(part, clock.now()), showsFailures: true };
-    const files = shell && (await readFiles(shell, ownersOn(config, part.node), ofFiles));
+    const connection = links.link(part.node);
+    const shell = connection && shellOn(connection, { signal: stopped });
+    const journal = shell && (await readJournal(shell, ask(part, clock.now()), readOptions.sudo));
+    const { entries = [], trouble } = journal ?? {};
+    const fileQuery = { ...ask(part, clock.now()), showsFailures: true };
+    const files = shell && (await readFiles(shell, ownersOn(config, part.node), fileQuery));
     const batch = { node: part.node, entries: [...entries, ...(files?.entries ?? [])], shed: 0 };
-    found(batch, trouble ? { state: 'failed', ...trouble } : { state: 'read' });
+    onBatch(batch, trouble ? { state: 'failed', ...trouble } : { state: 'read' });
   };
   if (pattern === undefined) await Promise.all(parts.map(readPart));
   else
     await searchJournals(
       parts,
       { pattern, withinMs, lines, boot, priority },
-      { ...how, link: links.link, owners: (node) => ownersOn(config, node), found },
+      { ...readOptions, link: links.link, owners: (node) => ownersOn(config, node), found: onBatch },
     );
   if (stopped.aborted) return false;
-  const all = merge(parts.flatMap(({ node }) => batches.get(node) ?? []));
-  const rows = newest(all, lines);
+  const allRows = merge(parts.flatMap(({ node }) => batches.get(node) ?? []));
+  const rows = newestRows(allRows, lines);
   stdout.write(print(rows));
-  const isWhole = sources.every(({ state }) => state !== 'failed');
-  if (pattern === undefined) return isWhole;
-  if (rows.length < all.length || sources.some((source) => source.state === 'read' && source.isCut))
+  const isComplete = sources.every(({ state }) => state !== 'failed');
+  if (pattern === undefined) return isComplete;
+  if (rows.length < allRows.length || sources.some((source) => source.state === 'read' && source.isCut))
     stderr.write('plasmatop: older matches are left out; raise -n, or narrow the search\n');
-  else if (all.length === 0 && isWhole)
+  else if (allRows.length === 0 && isComplete)
     stderr.write(`plasmatop: no line of the last ${formatAge(withinMs)} matches\n`);
-  return isWhole;
+  return isComplete;
 };
 
 /** The last `count` lines and the marks among them. */
-const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
+const newestRows = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
   let remaining = count;
   const from = rows.findLastIndex((row) => {
     if (row.kind === 'line') remaining -= 1;
@@ -308,7 +321,7 @@ const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
 const followUntilStopped = async (
   { links, config, parts, lines, ask, merge, print }: JournalReader,
   context: CommandContext,
-  opened: (sessions: LogSessions) => void,
+  onOpened: (sessions: LogSessions) => void,
 ): Promise<number> => {
   const { clock, stdout, stderr, stopped } = context;
   const sourceByNode = new Map<NodeName, LogSource>();
@@ -319,9 +332,9 @@ const followUntilStopped = async (
     clearTimeout(timer);
     const rows = merge(firstBatches ?? []);
     firstBatches = undefined;
-    write(newest(rows, lines));
+    write(newestRows(rows, lines));
   };
-  const timer = setTimeout(printFirstBatches, FIRST_MS);
+  const timer = setTimeout(printFirstBatches, FIRST_LINES_WAIT_MS);
 
   const sessions = createLogSessions({
     link: (node) => links.link(node),
@@ -337,12 +350,12 @@ const followUntilStopped = async (
       if (firstBatches === undefined) write(merge(batches));
       else {
         firstBatches.push(...batches);
-        const ready = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
-        if (ready === parts.length) printFirstBatches();
+        const readyCount = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
+        if (readyCount === parts.length) printFirstBatches();
       }
     },
   });
-  opened(sessions);
+  onOpened(sessions);
   if (!stopped.aborted) sessions.open({ session: 1, mode: 'boot', parts });
   await untilAborted(stopped);
   if (firstBatches !== undefined) printFirstBatches();

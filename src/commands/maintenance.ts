@@ -48,7 +48,7 @@ const pollCluster = async (config: Config, context: Context): Promise<Cluster> =
 /** Expired maintenance is still listed for this long. */
 const LISTED_MS = 86_400_000;
 
-const recorded = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
+const readWindows = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
   const { entries, bad } = await readEntries(config.audit.file, context);
   warnSkipped(bad, context);
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
@@ -62,15 +62,17 @@ const STATE_TEXTS = {
   'its node is gone': 'unknown node',
 };
 
-const list = async (config: Config, context: Context): Promise<void> => {
-  const windows = await recorded(config, context);
+const listWindows = async (config: Config, context: Context): Promise<void> => {
+  const windows = await readWindows(config, context);
   const nowMs = context.clock.now();
   const needsPoll = windows.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
-  const active = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
+  const activeWindows = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
   const stateOf = ({ target, untilMs }: Maintenance): keyof typeof STATE_TEXTS => {
     if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
     if (untilMs <= nowMs) return 'has run out';
-    return active.some((one) => isSameSubject(one.target, target) && one.untilMs === untilMs)
+    return activeWindows.some(
+      (candidate) => isSameSubject(candidate.target, target) && candidate.untilMs === untilMs,
+    )
       ? 'holds'
       : 'its run is over';
   };
@@ -88,7 +90,7 @@ const list = async (config: Config, context: Context): Promise<void> => {
   for (const line of lines) context.stdout.write(`${line}\n`);
 };
 
-const toAdd = async (
+const addRequest = async (
   names: readonly string[],
   config: Config,
   context: Context,
@@ -104,19 +106,26 @@ const toAdd = async (
 };
 
 /** Matches the names against the audit log first, so that maintenance on a removed node can be ended, too. */
-const toRemove = async (
+const removeRequest = async (
   names: readonly string[],
   config: Config,
   context: Context,
 ): Promise<MaintenanceRequest> => {
-  const all = await recorded(config, context);
+  const windows = await readWindows(config, context);
   const scopes = names.flatMap((name) => {
-    const listed = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
-    const meant = listed.length > 0 ? [] : readTargets('start', [name], [], config).targets;
-    const named = [...listed, ...all.filter(({ target }) => meant.some((one) => isSameSubject(one, target)))];
-    if (named.length === 0)
+    const matchesByName = windows.filter(({ target }) =>
+      [targetName(target), targetWord(target)].includes(name),
+    );
+    const resolvedTargets = matchesByName.length > 0 ? [] : readTargets('start', [name], [], config).targets;
+    const matches = [
+      ...matchesByName,
+      ...windows.filter(({ target }) =>
+        resolvedTargets.some((candidate) => isSameSubject(candidate, target)),
+      ),
+    ];
+    if (matches.length === 0)
       throw refusal(`there is no maintenance on ${name}`, 'See: plasmatop maintenance list');
-    return named.map(({ target }) => ({ target }));
+    return matches.map(({ target }) => ({ target }));
   });
   return { scopes };
 };
@@ -159,12 +168,15 @@ export const command = defineCommand({
         'Example: plasmatop maintenance add node02',
       );
     const config = await loadConfigFor(context);
-    if (subcommand === 'list') return list(config, context).then(() => exitCode.ok);
+    if (subcommand === 'list') return listWindows(config, context).then(() => exitCode.ok);
     const { reason } = context.flags;
     const gate = { readOnly: config.readOnly, needsReason: config.audit.reason };
     const [objection] = policyObjections(gate, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
-    const request = { ...(await (subcommand === 'add' ? toAdd : toRemove)(names, config, context)), reason };
+    const request = {
+      ...(await (subcommand === 'add' ? addRequest : removeRequest)(names, config, context)),
+      reason,
+    };
     const audit = openAudit(config.audit.file, undefined, {
       ...config.audit,
       inventory: config.inventory,

@@ -19,22 +19,22 @@ export const command = defineCommand({
     const loaded = await loadConfigFor(context, stopped);
     // This command records even if the configuration turns recording off for consoles.
     const config = { ...loaded, readOnly: true, record: { ...loaded.record, enabled: true } };
-    const failed = new AbortController();
+    const failureController = new AbortController();
     const recording = recordConsole(
       clock,
       () => config,
       (reason) => {
         stderr.write(`plasmatop: recording has stopped: ${reason}\n`);
-        failed.abort();
+        failureController.abort();
       },
       (text) => stderr.write(`plasmatop: ${text}\n`),
     );
     await withApp({ config, onMoment: recording.onMoment }, context, (app) => {
       stdout.write(`Recording into ${config.record.directory} until stopped (Ctrl-C).\n`);
       app.start();
-      return untilAborted(AbortSignal.any([stopped, failed.signal]));
+      return untilAborted(AbortSignal.any([stopped, failureController.signal]));
     });
     await recording.close();
-    return failed.signal.aborted ? exitCode.cannotCreate : exitCode.ok;
+    return failureController.signal.aborted ? exitCode.cannotCreate : exitCode.ok;
   },
 });

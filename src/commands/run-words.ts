@@ -13,7 +13,11 @@ export type ProcessAccess = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdou
 };
 
 /** Returns the exit code of `run`, or prints its `Refusal`. `flags` are added to the commands that it suggests. */
-const orRefused = async (access: ProcessAccess, run: () => Promise<number>, flags = ''): Promise<number> => {
+const catchRefusal = async (
+  access: ProcessAccess,
+  run: () => Promise<number>,
+  flags = '',
+): Promise<number> => {
   try {
     return await run();
   } catch (error) {
@@ -30,7 +34,7 @@ const runCommand = async (
   const { takesFleet } = command;
   const context = { ...access.begin(command), flags, words, takesFleet } as CommandContext;
   const file = context.flags['debug-log'];
-  const run = () => orRefused(access, () => command.run(context), clusterFlagsOf(context));
+  const run = () => catchRefusal(access, () => command.run(context), clusterFlagsOf(context));
   if (file === undefined) return run();
   const { withDebugLog } = await import('./debug-log.ts');
   const log = { file: resolve(context.cwd, file), now: () => context.clock.now() };
@@ -64,4 +68,4 @@ const dispatch = async (args: readonly string[], access: ProcessAccess): Promise
 
 /** Runs the command that `args` name, and resolves with its exit code. `args` excludes the program's name. */
 export const runArgs = (args: readonly string[], access: ProcessAccess): Promise<number> =>
-  orRefused(access, () => dispatch(args, access));
+  catchRefusal(access, () => dispatch(args, access));

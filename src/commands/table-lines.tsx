@@ -5,7 +5,7 @@ import { GAP, Table } from '../views/parts/table.tsx';
 import { width } from '../views/text.ts';
 
 /** The minimum width to which the last column is wrapped. */
-const NARROWEST = 20;
+const MIN_LAST_WIDTH = 20;
 
 type Options = {
   /** The last column wraps so that the lines fit. By default nothing wraps. */
@@ -19,14 +19,16 @@ export const tableLines = (
   { columns = Infinity, indent = 0 }: Options = {},
 ): readonly string[] => {
   const rows = cells.map((row) => row.map((cell) => sanitiseLine(cell, Infinity)));
-  const widths = rows[0]?.map((_, at) => rows.reduce((most, row) => Math.max(most, width(row[at] ?? '')), 0));
+  const widths = rows[0]?.map((_, column) =>
+    rows.reduce((widest, row) => Math.max(widest, width(row[column] ?? '')), 0),
+  );
   if (widths === undefined) return [];
-  const beforeLast = widths.slice(0, -1).reduce((sum, one) => sum + one + GAP, indent);
-  const last = Math.min(widths.at(-1) ?? 0, Math.max(NARROWEST, columns - beforeLast));
+  const leadingWidth = widths.slice(0, -1).reduce((sum, columnWidth) => sum + columnWidth + GAP, indent);
+  const lastWidth = Math.min(widths.at(-1) ?? 0, Math.max(MIN_LAST_WIDTH, columns - leadingWidth));
   return renderToString(
     <Box flexDirection="column" paddingLeft={indent}>
       <Table rows={rows.map((row) => Object.fromEntries(row.entries()))} hasHeadings={false} />
     </Box>,
-    { columns: beforeLast + last },
+    { columns: leadingWidth + lastWidth },
   ).split('\n');
 };

@@ -15,7 +15,7 @@ import { nodesRunning, targetOn } from '../model/topology/targets.ts';
 import type { Service, Step, Topology } from '../model/topology.ts';
 import { refusal } from './command.ts';
 
-type Described = Pick<Config, 'topology' | 'inventory'>;
+type ClusterConfig = Pick<Config, 'topology' | 'inventory'>;
 
 export const unitWords = ({ services, firstBoot }: Topology): readonly string[] =>
   [...services, ...firstBoot.steps].map(({ name }) => name);
@@ -27,31 +27,36 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
  * Parses `NAME` or `NAME@NODE`. In the result, `of` is the service or step with this short name or unit name, or
  * undefined if there is none. If several services share the unit, the node decides.
  */
-export const readUnitWord = (word: string, config: Described) => {
+export const readUnitWord = (arg: string, config: ClusterConfig) => {
   const { topology } = config;
-  const at = word.indexOf('@');
-  const [name, node] = at === -1 ? [word, undefined] : [word.slice(0, at), word.slice(at + 1)];
+  const separatorIndex = arg.indexOf('@');
+  const [name, node] =
+    separatorIndex === -1 ? [arg, undefined] : [arg.slice(0, separatorIndex), arg.slice(separatorIndex + 1)];
   const { services } = node === undefined ? topology : topologyAt(config, node);
-  const withUnit = services.filter(({ unit }) => unit === name);
-  if (node === undefined && withUnit.length > 1) {
-    const names = sentenceList(withUnit.map((service) => service.name));
+  const servicesWithUnit = services.filter(({ unit }) => unit === name);
+  if (node === undefined && servicesWithUnit.length > 1) {
+    const names = sentenceList(servicesWithUnit.map((service) => service.name));
     throw refusal(`${name} is the unit of ${names}`, `Name one of them, or its node: ${name}@NODE.`);
   }
-  return { name, node, of: serviceByName(topology, name) ?? withUnit[0] ?? stepByName(topology, name) };
+  return {
+    name,
+    node,
+    of: serviceByName(topology, name) ?? servicesWithUnit[0] ?? stepByName(topology, name),
+  };
 };
 
 /** The nodes that a word names: one node, or those with a tag. */
-export const readNodeWord = (word: string, inventory: Inventory): readonly NodeName[] => {
-  const tag = tagInWord(word);
+export const readNodeWord = (arg: string, inventory: Inventory): readonly NodeName[] => {
+  const tag = tagInWord(arg);
   if (tag === undefined) {
-    const known = inventory.nodes.map(({ name }) => name);
-    if (known.includes(word)) return [word];
-    throw refusal(`no node is called "${word}"`, suggestName(word, known));
+    const nodeNames = inventory.nodes.map(({ name }) => name);
+    if (nodeNames.includes(arg)) return [arg];
+    throw refusal(`no node is called "${arg}"`, suggestName(arg, nodeNames));
   }
-  const tagged = nodesTagged(inventory, tag);
-  if (tagged.length > 0) return tagged;
+  const taggedNodes = nodesTagged(inventory, tag);
+  if (taggedNodes.length > 0) return taggedNodes;
   const tags = tagText(inventory);
-  const remedy = tags.length === 0 ? 'Add tags to the nodes in the configuration.' : suggestName(word, tags);
+  const remedy = tags.length === 0 ? 'Add tags to the nodes in the configuration.' : suggestName(arg, tags);
   throw refusal(`no node has the tag "${tag}"`, remedy);
 };
 
@@ -64,22 +69,22 @@ export const placeUnit = (
   nodeArgs: readonly string[],
   inventory: Inventory,
 ): readonly NodeName[] => {
-  const placed = nodesRunning(inventory, unit);
-  const notOn = (where: string) =>
+  const runningNodes = nodesRunning(inventory, unit);
+  const notRunningError = (place: string) =>
     refusal(
-      `${unit.name} does not run on ${where}`,
-      placed.length === 0
+      `${unit.name} does not run on ${place}`,
+      runningNodes.length === 0
         ? 'Add it to the services of a node in the configuration.'
-        : `It runs on ${sentenceList(placed)}.`,
+        : `It runs on ${sentenceList(runningNodes)}.`,
     );
-  if (nodeArgs.length === 0 && placed.length === 0) throw notOn('any node');
-  const named = nodeArgs.flatMap((word) => {
-    const nodes = readNodeWord(word, inventory).filter((node) => placed.includes(node));
-    const tag = tagInWord(word);
-    if (nodes.length === 0) throw notOn(tag === undefined ? word : `any node with the tag ${tag}`);
+  if (nodeArgs.length === 0 && runningNodes.length === 0) throw notRunningError('any node');
+  const selectedNodes = nodeArgs.flatMap((arg) => {
+    const nodes = readNodeWord(arg, inventory).filter((node) => runningNodes.includes(node));
+    const tag = tagInWord(arg);
+    if (nodes.length === 0) throw notRunningError(tag === undefined ? arg : `any node with the tag ${tag}`);
     return nodes;
   });
-  return nodeArgs.length === 0 ? placed : [...new Set(named)];
+  return nodeArgs.length === 0 ? runningNodes : [...new Set(selectedNodes)];
 };
 
 /** Throws a `Refusal` if the verb does not apply to a step or a whole node. Every verb applies to a service. */
@@ -96,8 +101,8 @@ const checkKind = (
 };
 
 /** Refuses a single unit of a multi-unit service, because the action may affect other units than the one named. */
-const refuseOneOfSeveral = (topology: Topology, word: string): void => {
-  const unit = [word, word.slice(0, word.lastIndexOf('@'))].find((name) => serviceByUnit(topology, name));
+const refuseOneOfSeveral = (topology: Topology, arg: string): void => {
+  const unit = [arg, arg.slice(0, arg.lastIndexOf('@'))].find((name) => serviceByUnit(topology, name));
   const service = unit === undefined ? undefined : serviceByUnit(topology, unit);
   if (service === undefined || !hasSeveralUnits(service)) return;
   throw refusal(`${unit} is one of several units of ${service.name}`, `Name the service: ${service.name}`);
@@ -105,37 +110,37 @@ const refuseOneOfSeveral = (topology: Topology, word: string): void => {
 
 const readTarget = (
   verb: Verb,
-  word: string,
-  only: readonly string[],
-  config: Described,
+  arg: string,
+  nodeArgs: readonly string[],
+  config: ClusterConfig,
 ): readonly ActionTarget[] => {
   const { topology, inventory } = config;
-  const wholeNodes = (already: string): readonly ActionTarget[] => {
-    const nodes = readNodeWord(word, inventory);
+  const wholeNodes = (conflictText: string): readonly ActionTarget[] => {
+    const nodes = readNodeWord(arg, inventory);
     checkKind(verb, 'node', '', nodes);
-    if (only.length > 0) throw refusal(`${word} ${already}`, 'Remove --node.');
+    if (nodeArgs.length > 0) throw refusal(`${arg} ${conflictText}`, 'Remove --node.');
     return nodes.map((node) => ({ kind: 'node', node }));
   };
-  if (tagInWord(word) !== undefined) return wholeNodes('already names nodes');
-  refuseOneOfSeveral(topology, word);
-  const known = inventory.nodes.map(({ name }) => name);
-  const { name, node, of } = readUnitWord(word, config);
-  if (node === undefined && known.includes(name)) {
-    if (of === undefined) return wholeNodes('is already a node');
+  if (tagInWord(arg) !== undefined) return wholeNodes('already names nodes');
+  refuseOneOfSeveral(topology, arg);
+  const nodeNames = inventory.nodes.map(({ name }) => name);
+  const { name, node, of: owner } = readUnitWord(arg, config);
+  if (node === undefined && nodeNames.includes(name)) {
+    if (owner === undefined) return wholeNodes('is already a node');
     throw refusal(`"${name}" is both a node and a service or step`, `For the service, write ${name}@NODE.`);
   }
-  if (of === undefined) {
+  if (owner === undefined) {
     const takesNodes = node === undefined && commandTargets(verb).includes('node');
     throw refusal(
       `no ${takesNodes ? 'service, step or node' : 'service or step'} is called "${name}"`,
-      suggestName(name, [...unitWords(topology), ...(takesNodes ? known : [])]),
+      suggestName(name, [...unitWords(topology), ...(takesNodes ? nodeNames : [])]),
     );
   }
-  if (node !== undefined && only.length > 0)
-    throw refusal(`${word} already names its node`, 'Remove --node or @NODE.');
-  const nodes = placeUnit(of, node === undefined ? only : [node], inventory);
-  checkKind(verb, isStep(of) ? 'step' : 'instance', of.name, nodes);
-  return nodes.map((node) => targetOn(of, node));
+  if (node !== undefined && nodeArgs.length > 0)
+    throw refusal(`${arg} already names its node`, 'Remove --node or @NODE.');
+  const nodes = placeUnit(owner, node === undefined ? nodeArgs : [node], inventory);
+  checkKind(verb, isStep(owner) ? 'step' : 'instance', owner.name, nodes);
+  return nodes.map((node) => targetOn(owner, node));
 };
 
 export type NamedTargets = {
@@ -145,23 +150,23 @@ export type NamedTargets = {
   readonly title: string;
 };
 
-/** Resolves the targets of `verb`. `only` holds the values of --node. Throws a `Refusal` if one is invalid. */
+/** Resolves the targets of `verb`. `nodeArgs` holds the values of --node. Throws a `Refusal` if one is invalid. */
 export const readTargets = (
   verb: Verb,
   targetArgs: readonly string[],
-  only: readonly string[],
-  config: Described,
+  nodeArgs: readonly string[],
+  config: ClusterConfig,
 ): NamedTargets => {
-  const named = targetArgs.flatMap((word) => readTarget(verb, word, only, config));
-  const [first, ...others] = new Map(named.map((target) => [targetName(target), target])).values();
+  const allTargets = targetArgs.flatMap((arg) => readTarget(verb, arg, nodeArgs, config));
+  const [first, ...otherTargets] = new Map(allTargets.map((target) => [targetName(target), target])).values();
   if (first === undefined) {
     throw refusal(
       `${verb} needs a target`,
       `Example: ${commandFor(verb)} chainfire@node02. See: ${commandFor(verb)} --help`,
     );
   }
-  const targets = [first, ...others] as const;
-  if (others.length === 0) return { targets, title: targetName(first) };
+  const targets = [first, ...otherTargets] as const;
+  if (otherTargets.length === 0) return { targets, title: targetName(first) };
   const isOneUnit = targetArgs.length === 1 && !targetArgs[0]?.includes('@');
   const title = isOneUnit
     ? `${targetWord(first)} on ${plural(targets.length, 'node')}`

@@ -19,50 +19,58 @@ const MAX_MENTIONS = 50 * MAX_NODES;
 const MAX_FILES = 10 * MAX_NODES;
 const GROUP_NAME = /^\w[\w.-]{0,199}$/u;
 /** The variables that say how to reach a host. All others are ignored, whatever they hold. */
-const USED =
+const CONNECTION_VARIABLE =
   /^ansible_((?:ssh_)?(?:host|user|port|pass|password|private_key_file)|ssh_(?:(?:common_|extra_)?args|executable)|connection|group_priority)$/u;
 /** The files that Ansible skips in the folder of an inventory, and in a folder of variables. */
-const NO_HOSTS =
+const SKIPPED_INVENTORY_FILE =
   /^\.|^(?:(?:host|group)_vars|vars_plugins)$|~$|\.(?:py[co]|swp|bak|rpm|md|txt|rst|orig|cfg|retry)$/u;
-const NO_VARS = /^\.|~$|\.(?!(?:ya?ml|json)$)[^.]*$/u;
+const SKIPPED_VARS_FILE = /^\.|~$|\.(?!(?:ya?ml|json)$)[^.]*$/u;
 /** A line of ansible.cfg, or a variable of the environment, that changes the user or the route. */
 const ROUTE_SETTING =
   /^(?:ansible_)?(?:remote_(?:user|port)|ssh_executable|ssh_\w{0,9}args(?=.{0,999}(?:proxy|hostname|port|user|\W-[FJlp])))\b/imu;
-const NULL = ['', '~', 'null', 'None'];
-const EXPORT = 'name an export in another folder: ansible-inventory -i FILE --list --yaml (it holds secrets)';
-const MOVE = 'Ansible may take another route; set the same in the inventory or in ssh_config';
+const NULL_VALUES = ['', '~', 'null', 'None'];
+const EXPORT_REMEDY =
+  'name an export in another folder: ansible-inventory -i FILE --list --yaml (it holds secrets)';
+const MOVE_SETTING_REMEDY = 'Ansible may take another route; set the same in the inventory or in ssh_config';
 
 type Group = { readonly name: string; readonly vars: Vars; readonly parents: Set<Group> };
 type Host = { readonly vars: Vars; readonly groups: Set<Group> };
 type Pairs = readonly (readonly [string, unknown])[];
 
-const usedVars = (pairs: Pairs): Vars =>
+const connectionVars = (pairs: Pairs): Vars =>
   Object.fromEntries(
     pairs.flatMap(([key, value]) => {
-      const name = USED.exec(key)?.[1]?.replace(/pass$/u, 'password');
-      return name === undefined ? [] : [[name, NULL.includes(String(value)) ? undefined : String(value)]];
+      const name = CONNECTION_VARIABLE.exec(key)?.[1]?.replace(/pass$/u, 'password');
+      return name === undefined
+        ? []
+        : [[name, NULL_VALUES.includes(String(value)) ? undefined : String(value)]];
     }),
   );
 
-const onlyAnsible = (why: string): NodesFault =>
-  new NodesFault(`not read, because ${why}; Ansible may find other hosts or addresses there`, EXPORT);
+/** The error for a file that only Ansible itself can evaluate. Such a file is skipped with a note. */
+const needsAnsibleError = (reason: string): NodesFault =>
+  new NodesFault(
+    `not read, because ${reason}; Ansible may find other hosts or addresses there`,
+    EXPORT_REMEDY,
+  );
 
-const createLists = () => {
+const createInventoryBuilder = () => {
   const groups = new Map<string, Group>();
   const hosts = new Map<string, Host>();
   let mentions = 0;
-  const group = (name: string): Group => {
+  const ensureGroup = (name: string): Group => {
     if (!GROUP_NAME.test(name))
       throw new NodesFault(`"${name}" is not a valid group name`, 'use letters, digits, "-", "_" and "."');
-    const found = groups.get(name) ?? { name, vars: {}, parents: new Set() };
-    if (groups.set(name, found).size > MAX_GROUPS)
+    const group = groups.get(name) ?? { name, vars: {}, parents: new Set() };
+    groups.set(name, group);
+    if (groups.size > MAX_GROUPS)
       throw new NodesFault(`it has more than ${MAX_GROUPS} groups`, 'name a smaller inventory');
-    return found;
+    return group;
   };
-  const addHosts = (to: Group, pattern: string, pairs: Pairs): void => {
+  const addHosts = (group: Group, pattern: string, pairs: Pairs): void => {
     refuseTemplate(pattern, 'the name of a host');
     const port = isIPv6(pattern) ? undefined : /:(\d{1,5})$/u.exec(pattern)?.[1];
-    const vars = usedVars(pairs);
+    const vars = connectionVars(pairs);
     for (const name of expandRanges(port ? pattern.slice(0, -port.length - 1) : pattern)) {
       if (!isNodeName(name) || name.endsWith(':'))
         throw new NodesFault(`"${name}" is not a valid host name`, 'use letters, digits, "-", "_" and "."');
@@ -70,43 +78,52 @@ const createLists = () => {
       const host = hosts.get(name) ?? { vars: { ...(port && { port }) }, groups: new Set() };
       // Ansible gives the variables of a host to the group of the same name, if there is one by now.
       Object.assign((groups.get(name) ?? host).vars, vars);
-      host.groups.add(to);
+      host.groups.add(group);
       mentions += 1;
-      if (hosts.set(name, host).size > MAX_NODES || mentions > MAX_MENTIONS) throw tooMany('it');
+      hosts.set(name, host);
+      if (hosts.size > MAX_NODES || mentions > MAX_MENTIONS) throw tooMany('it');
     }
   };
-  return { groups, hosts, group, addHosts };
+  return { groups, hosts, ensureGroup, addHosts };
 };
 
-type Lists = ReturnType<typeof createLists>;
+type InventoryBuilder = ReturnType<typeof createInventoryBuilder>;
 
 /** Ansible reads a value as a literal of Python if it is one. Only after such a value is `#` a comment. */
 const LITERAL = /^(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(\d+))\s*(?:#.*)?$/u;
 
-const pairOf = (text: string): readonly [string, string] => {
-  const at = text.indexOf('=');
-  if (at < 0) throw new NodesFault(`"${text}" is not a variable assignment`, 'write it as name=value');
-  const value = text.slice(at + 1).trim();
-  const [, single, double = single, literal = double] = LITERAL.exec(value) ?? [];
-  return [text.slice(0, at).trim(), literal?.replace(/\\(['"\\])/gu, '$1') ?? value];
+const parseAssignment = (text: string): readonly [string, string] => {
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex < 0)
+    throw new NodesFault(`"${text}" is not a variable assignment`, 'write it as name=value');
+  const value = text.slice(equalsIndex + 1).trim();
+  const [, singleQuoted, doubleQuoted, digits] = LITERAL.exec(value) ?? [];
+  const literal = digits ?? doubleQuoted ?? singleQuoted;
+  return [text.slice(0, equalsIndex).trim(), literal?.replace(/\\(['"\\])/gu, '$1') ?? value];
 };
 
-const readIni = (text: string, { group, addHosts }: Lists): void => {
-  let section = group('ungrouped');
+const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): void => {
+  let section = ensureGroup('ungrouped');
   let kind = 'hosts';
   // Children are resolved last, because naming a group as a child does not yet create it in Ansible.
   const children: [string, Group][] = [];
   const readLine = (line: string): void => {
-    const [first, ...rest] = wordsOf(line);
+    const [first, ...assignments] = wordsOf(line);
     if (first === undefined || first.startsWith(';')) return;
     const header = /^\[([^:\]]+)(?::(hosts|vars|children))?\]$/u.exec(first);
-    if (header !== null) [section, kind] = [group(header[1] ?? ''), header[2] ?? 'hosts'];
-    else if (kind === 'children') children.push([first, section]);
-    else if (kind === 'vars') Object.assign(section.vars, usedVars([pairOf(line)]));
+    if (header !== null) {
+      section = ensureGroup(header[1] ?? '');
+      kind = header[2] ?? 'hosts';
+    } else if (kind === 'children') children.push([first, section]);
+    else if (kind === 'vars') Object.assign(section.vars, connectionVars([parseAssignment(line)]));
     else {
       refuseTemplate(first, 'the name of a host');
       // An unquoted template is split at its spaces, and those pieces are not variable assignments.
-      addHosts(section, first, rest.filter((word) => word.includes('=') || !line.includes('{{')).map(pairOf));
+      addHosts(
+        section,
+        first,
+        assignments.filter((token) => token.includes('=') || !line.includes('{{')).map(parseAssignment),
+      );
     }
   };
   for (const [index, line] of text.split('\n').entries()) {
@@ -116,56 +133,62 @@ const readIni = (text: string, { group, addHosts }: Lists): void => {
       throw error instanceof NodesFault ? Object.assign(error, { line: index + 1 }) : error;
     }
   }
-  for (const [name, parent] of children) group(name).parents.add(parent);
+  for (const [name, parent] of children) ensureGroup(name).parents.add(parent);
 };
 
-/** Every scalar is read as text. Ansible takes a single name for a mapping with that key. */
+/** Returns the entries of a YAML mapping. Like Ansible, it treats a single name as a mapping with that key. */
 const pairsOf = (value: unknown): Pairs => {
   if (Array.isArray(value))
     throw new NodesFault('it has a list where Ansible expects a mapping', 'write "web01:", not "- web01"');
-  if (typeof value === 'string') return NULL.includes(value) ? [] : [[value, '']];
+  if (typeof value === 'string') return NULL_VALUES.includes(value) ? [] : [[value, '']];
   return Object.entries(value ?? {});
 };
 
 const yamlPairs = (text: string): Pairs => {
-  const read = tryRead(() =>
+  const parsed = tryRead(() =>
     parse(text, { schema: 'failsafe', merge: true, uniqueKeys: false, logLevel: 'error' }),
   );
-  if (!read.ok) throw new NodesFault(`it is not valid YAML: ${read.why.split(/:?\n/u, 1)}`, 'correct it');
-  return pairsOf(read.value);
+  if (!parsed.ok) throw new NodesFault(`it is not valid YAML: ${parsed.why.split(/:?\n/u, 1)}`, 'correct it');
+  return pairsOf(parsed.value);
 };
 
-const readYaml = (top: Pairs, { group, addHosts }: Lists): void => {
-  if (top.some(([key, value]) => key === 'plugin' && typeof value === 'string'))
-    throw onlyAnsible('it configures a plugin');
+const readYaml = (topLevel: Pairs, { ensureGroup, addHosts }: InventoryBuilder): void => {
+  if (topLevel.some(([key, value]) => key === 'plugin' && typeof value === 'string'))
+    throw needsAnsibleError('it configures a plugin');
   // Through an alias, a group may contain itself.
-  const seen = new Map<Group, Set<unknown>>();
+  const visitedBodies = new Map<Group, Set<unknown>>();
   const readGroup = (name: string, body: unknown): Group => {
-    const own = group(name);
-    const bodies = seen.get(own) ?? new Set();
-    if (bodies.has(body)) return own;
-    seen.set(own, bodies.add(body));
-    for (const [key, value] of pairsOf(body)) {
-      if (key === 'vars') Object.assign(own.vars, usedVars(pairsOf(value)));
-      else if (key === 'hosts') for (const [host, vars] of pairsOf(value)) addHosts(own, host, pairsOf(vars));
-      else if (key === 'children') for (const child of pairsOf(value)) readGroup(...child).parents.add(own);
-      else throw new NodesFault(`group ${name} has the key "${key}"`, 'use hosts, vars and children');
-    }
-    return own;
+    const group = ensureGroup(name);
+    const bodies = visitedBodies.get(group) ?? new Set();
+    if (bodies.has(body)) return group;
+    visitedBodies.set(group, bodies.add(body));
+    for (const [key, value] of pairsOf(body)) readSection(group, key, value);
+    return group;
   };
-  for (const pair of top) readGroup(...pair);
+  const readSection = (parent: Group, key: string, value: unknown): void => {
+    if (key === 'vars') {
+      Object.assign(parent.vars, connectionVars(pairsOf(value)));
+    } else if (key === 'hosts') {
+      for (const [host, vars] of pairsOf(value)) addHosts(parent, host, pairsOf(vars));
+    } else if (key === 'children') {
+      for (const [name, body] of pairsOf(value)) readGroup(name, body).parents.add(parent);
+    } else {
+      throw new NodesFault(`group ${parent.name} has the key "${key}"`, 'use hosts, vars and children');
+    }
+  };
+  for (const [name, body] of topLevel) readGroup(name, body);
 };
 
 /** The groups in the order in which Ansible applies their variables: parents before children, then by priority and name. */
-const byPrecedence = ({ groups }: Lists): readonly Group[] => {
+const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
   const depths = new Map<Group, number>();
   const path: Group[] = [];
   const depthOf = (group: Group): number => {
-    const known = depths.get(group);
-    if (known !== undefined) return known;
+    const cachedDepth = depths.get(group);
+    if (cachedDepth !== undefined) return cachedDepth;
     if (path.includes(group)) {
-      const circle = [...path.slice(path.indexOf(group)), group].map(({ name }) => name);
-      throw new NodesFault(`a group contains itself: ${circle.join(' in ')}`, 'remove one of these children');
+      const cycle = [...path.slice(path.indexOf(group)), group].map(({ name }) => name);
+      throw new NodesFault(`a group contains itself: ${cycle.join(' in ')}`, 'remove one of these children');
     }
     path.push(group);
     const depth = 1 + Math.max(group.name === 'all' ? -1 : 0, ...[...group.parents].map(depthOf));
@@ -180,81 +203,119 @@ const byPrecedence = ({ groups }: Lists): readonly Group[] => {
   );
 };
 
-const readHosts = (path: string, text: string, lists: Lists): void => {
-  if (text.startsWith('#!')) throw onlyAnsible('it is a program');
-  const first = text.split('\n').find((line) => /^[^#;]/u.test(line.trim())) ?? '';
-  const isYaml = /\.(?:ya?ml|json)$/u.test(path) || /^(?:---|\{\s*(?:"|$)|[\w.-]+:(?:\s|$))/u.test(first);
-  if (isYaml) readYaml(yamlPairs(text), lists);
-  else readIni(text, lists);
+const readHosts = (path: string, text: string, builder: InventoryBuilder): void => {
+  if (text.startsWith('#!')) throw needsAnsibleError('it is a program');
+  const firstLine = text.split('\n').find((line) => /^[^#;]/u.test(line.trim())) ?? '';
+  const isYaml = /\.(?:ya?ml|json)$/u.test(path) || /^(?:---|\{\s*(?:"|$)|[\w.-]+:(?:\s|$))/u.test(firstLine);
+  if (isYaml) readYaml(yamlPairs(text), builder);
+  else readIni(text, builder);
 };
 
-/**
- * Reads an inventory file or folder. Returns its hosts in order, all paths that were read, and notes on the skipped
- * parts. `chosen` limits the hosts to the values of `--nodes`. Throws a `NodesFault`, also for an unknown route.
- */
-export const readAnsible = (path: string, { env, cwd, home }: Environment, chosen?: readonly string[]) => {
+/** Reads the files of the inventory at `path`. It collects their paths, and a note on each part that is skipped. */
+const createFileReader = (path: string) => {
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
   const files = [join(folder, 'group_vars'), join(folder, 'host_vars')];
   const notes = new Map<string, NodesFault>();
-  const note = (fault: NodesFault, file = path) =>
+  const addNote = (fault: NodesFault, file = path) =>
     notes.set(file + fault.message, Object.assign(fault, { file }));
-  const read = (file: string, skipped: RegExp, use: (file: string, text: string) => void): void => {
-    if (files.push(file) > MAX_FILES)
+  /** Calls `onFile` for a file, or for each file below a folder. */
+  const readTree = (
+    file: string,
+    skipPattern: RegExp,
+    onFile: (file: string, text: string) => void,
+  ): void => {
+    files.push(file);
+    if (files.length > MAX_FILES)
       throw new NodesFault('it has too many files', 'look for a loop of symbolic links');
-    const names = tryRead(() => readdirSync(file).filter((name) => !skipped.test(name)));
-    const found = readText(file);
+    const names = tryRead(() => readdirSync(file).filter((name) => !skipPattern.test(name)));
+    const content = readText(file);
     try {
-      if (names.ok) for (const name of names.value.sort()) read(join(file, name), skipped, use);
-      else if ('reason' in found)
-        throw new NodesFault(`cannot be read: ${found.reason}`, 'name readable INI or YAML');
-      else if (found.text.startsWith('$ANSIBLE_VAULT')) throw onlyAnsible('it is encrypted');
-      else use(file, found.text);
+      if (names.ok) for (const name of names.value.sort()) readTree(join(file, name), skipPattern, onFile);
+      else if ('reason' in content)
+        throw new NodesFault(`cannot be read: ${content.reason}`, 'name readable INI or YAML');
+      else if (content.text.startsWith('$ANSIBLE_VAULT')) throw needsAnsibleError('it is encrypted');
+      else onFile(file, content.text);
     } catch (error) {
       if (!(error instanceof NodesFault)) throw error;
-      if (error.remedy !== EXPORT) throw Object.assign(error, { file: error.file ?? file });
-      note(error, file);
+      const isSkippable = error.remedy === EXPORT_REMEDY;
+      if (!isSkippable) throw Object.assign(error, { file: error.file ?? file });
+      addNote(error, file);
     }
   };
-  const varsAt = (stem: string): Vars => {
+  const readVars = (stem: string): Vars => {
     const vars: Vars = {};
     // Only the first that exists counts: a folder hides the file of the same name.
     const paths = ['', '.yml', '.yaml', '.json'].map((extension) => join(folder, stem + extension));
-    const first = paths.find((one) => lookAt(one)?.reason !== 'no such file');
-    if (first) read(first, NO_VARS, (_, text) => Object.assign(vars, usedVars(yamlPairs(text))));
+    const existingPath = paths.find((candidate) => lookAt(candidate)?.reason !== 'no such file');
+    if (existingPath)
+      readTree(existingPath, SKIPPED_VARS_FILE, (_, text) =>
+        Object.assign(vars, connectionVars(yamlPairs(text))),
+      );
     return vars;
   };
 
-  const lists = createLists();
-  const [all, ungrouped] = [lists.group('all'), lists.group('ungrouped')];
-  read(path, NO_HOSTS, (file, text) => readHosts(file, text, lists));
-  const order = byPrecedence(lists);
-  if (lists.hosts.size === 0)
+  return { folder, files, notes, addNote, readTree, readVars };
+};
+
+type FileReader = ReturnType<typeof createFileReader>;
+
+/** Adds a note for each setting outside the inventory that may change how Ansible reaches a host. */
+const noteExternalSettings = ({ env, cwd, home }: Environment, { folder, addNote }: FileReader): void => {
+  const externalSettingNote = (subject: string) =>
+    new NodesFault(`${subject} is outside the inventory, and not read`, MOVE_SETTING_REMEDY);
+  const defaultPaths = [`${cwd}/ansible.cfg`, `${home}/.ansible.cfg`, '/etc/ansible/ansible.cfg'];
+  const file = [env.ANSIBLE_CONFIG ?? '', ...defaultPaths].find(existsSync) ?? '';
+  const content = readText(file);
+  const [setting] = ROUTE_SETTING.exec('text' in content ? content.text : '') ?? [];
+  if (setting) addNote(externalSettingNote(setting), file);
+  for (const [key, value] of Object.entries(env))
+    if (key.startsWith('ANSIBLE_') && ROUTE_SETTING.test(`${key}=${value}`))
+      addNote(externalSettingNote(`$${key}`));
+  for (const name of ['group_vars', 'host_vars'])
+    if (cwd !== folder && existsSync(join(cwd, name))) addNote(externalSettingNote(`./${name}`));
+};
+
+/** A selector is `[user@]host` or `[user@]@tag`. A tag may select any host, because the configuration can add tags. */
+const maySelect = (selector: string, host: string): boolean =>
+  /(?:^|@)@/u.test(selector) || selector.split('@').at(-1) === host;
+
+/**
+ * Reads an inventory file or folder. Returns its hosts in order, all paths that were read, and notes on the skipped
+ * parts. `selectors` limits the hosts to the values of `--nodes`. Throws a `NodesFault`, also for an unknown route.
+ */
+export const readAnsible = (path: string, environment: Environment, selectors?: readonly string[]) => {
+  const reader = createFileReader(path);
+  const { files, notes } = reader;
+  const builder = createInventoryBuilder();
+  const [allGroup, ungrouped] = [builder.ensureGroup('all'), builder.ensureGroup('ungrouped')];
+  reader.readTree(path, SKIPPED_INVENTORY_FILE, (file, text) => readHosts(file, text, builder));
+  const orderedGroups = groupsByPrecedence(builder);
+  if (builder.hosts.size === 0)
     throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an Ansible inventory');
-  const onDisk = new Map(order.map((group) => [group, varsAt(`group_vars/${group.name}`)]));
-  // The configuration may give a tag to any host.
-  const mayName = (name: string) => (word: string) =>
-    /(?:^|@)@/u.test(word) || word.split('@').at(-1) === name;
-  const hosts = [...lists.hosts].filter(([name]) => chosen?.some(mayName(name)) ?? true);
-  const entries = hosts.map(([name, { vars: own, groups }]): NodeEntry => {
+  const fileVarsByGroup = new Map(
+    orderedGroups.map((group) => [group, reader.readVars(`group_vars/${group.name}`)]),
+  );
+  const hosts = [...builder.hosts].filter(
+    ([name]) => selectors?.some((selector) => maySelect(selector, name)) ?? true,
+  );
+  const entries = hosts.map(([name, { vars: hostVars, groups }]): NodeEntry => {
     // Iterating over a Set also visits the entries added meanwhile, so this adds all ancestors after the direct groups.
     for (const { parents } of groups) for (const parent of parents) groups.add(parent);
-    const tags = [...groups].filter((one) => one !== all && one !== ungrouped).map((one) => one.name);
-    const inherited = order.filter((one) => (one === ungrouped ? !tags[0] : one === all || groups.has(one)));
+    const tags = [...groups]
+      .filter((group) => group !== allGroup && group !== ungrouped)
+      .map((group) => group.name);
+    const appliedGroups = orderedGroups.filter((group) =>
+      group === ungrouped ? tags.length === 0 : group === allGroup || groups.has(group),
+    );
     // Even group_vars/all overrides the group variables in the inventory file.
-    const layers = [...inherited.map(({ vars }) => vars), ...inherited.map((group) => onDisk.get(group))];
-    const vars: Vars = Object.assign({}, ...layers, own, varsAt(`host_vars/${name}`));
-    return { ...routeOf(name, vars, note), ...(tags.length > 0 && { tags }) };
+    const layers = [
+      ...appliedGroups.map(({ vars }) => vars),
+      ...appliedGroups.map((group) => fileVarsByGroup.get(group)),
+    ];
+    const vars: Vars = Object.assign({}, ...layers, hostVars, reader.readVars(`host_vars/${name}`));
+    return { ...routeOf(name, vars, reader.addNote), ...(tags.length > 0 && { tags }) };
   });
 
-  const outside = (what: string) => new NodesFault(`${what} is outside the inventory, and not read`, MOVE);
-  const usual = [`${cwd}/ansible.cfg`, `${home}/.ansible.cfg`, '/etc/ansible/ansible.cfg'];
-  const file = [env.ANSIBLE_CONFIG ?? '', ...usual].find(existsSync) ?? '';
-  const found = readText(file);
-  const [setting] = ROUTE_SETTING.exec('text' in found ? found.text : '') ?? [];
-  if (setting) note(outside(setting), file);
-  for (const [key, value] of Object.entries(env))
-    if (key.startsWith('ANSIBLE_') && ROUTE_SETTING.test(`${key}=${value}`)) note(outside(`$${key}`));
-  for (const name of ['group_vars', 'host_vars'])
-    if (cwd !== folder && existsSync(join(cwd, name))) note(outside(`./${name}`));
+  noteExternalSettings(environment, reader);
   return { entries, files, notes: [...notes.values()] };
 };

@@ -11,29 +11,29 @@ const DEFAULT_INTERVAL_MS = 2000;
 const DEFAULT_TIMEOUT_MS = 1500;
 const MIN_INTERVAL_MS = 100;
 
-type Times = { readonly interval?: number; readonly timeout?: number };
+type Timing = { readonly interval?: number; readonly timeout?: number };
 
 /**
  * The interval and timeout of the block at `path`; what it lacks comes from `poll`. Reports an interval that is too short,
  * and a timeout that is not shorter than the interval.
  */
-const timesOf = (path: readonly string[], own: Times, poll: Times, report: Report) => {
-  const { interval, timeout } = { ...poll, ...own };
+const resolveTiming = (path: readonly string[], overrides: Timing, poll: Timing, report: Report) => {
+  const { interval, timeout } = { ...poll, ...overrides };
   const intervalMs = interval ?? DEFAULT_INTERVAL_MS;
   // With a short interval, the default timeout is shortened to fit.
   const timeoutMs = timeout ?? Math.min(DEFAULT_TIMEOUT_MS, Math.floor(intervalMs * 0.75));
-  const placeOf = (key: keyof Times): string => [...(key in own ? path : ['poll']), key].join('.');
-  if ('interval' in own && intervalMs < MIN_INTERVAL_MS)
+  const settingPath = (key: keyof Timing): string => [...(key in overrides ? path : ['poll']), key].join('.');
+  if ('interval' in overrides && intervalMs < MIN_INTERVAL_MS)
     report(
       [...path, 'interval'],
       `an interval of ${interval} ms is too short`,
       `write at least ${MIN_INTERVAL_MS}ms`,
     );
   if (timeoutMs >= intervalMs) {
-    const every = interval === undefined ? 'by default' : placeOf('interval');
+    const intervalSource = interval === undefined ? 'by default' : settingPath('interval');
     report(
-      [...path, 'timeout' in own ? 'timeout' : 'interval'],
-      `the timeout (${timeoutMs} ms, ${placeOf('timeout')}) must be shorter than the interval (${intervalMs} ms, ${every})`,
+      [...path, 'timeout' in overrides ? 'timeout' : 'interval'],
+      `the timeout (${timeoutMs} ms, ${settingPath('timeout')}) must be shorter than the interval (${intervalMs} ms, ${intervalSource})`,
       'shorten the timeout or lengthen the interval',
     );
   }
@@ -41,19 +41,19 @@ const timesOf = (path: readonly string[], own: Times, poll: Times, report: Repor
 };
 
 export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report): Config['poll'] => ({
-  ...timesOf(['poll'], poll, {}, report),
+  ...resolveTiming(['poll'], poll, {}, report),
   fall: 2,
 });
 
 /** Reads the `users` block, and reports checks with an unknown node or a duplicate id. */
 export const readUsers = ({ users = [] }: ConfigFile, nodeNames: readonly string[], report: Report): Door[] =>
   users.map(({ name, from, check }, index) => {
-    const at = ['users', index];
+    const path = ['users', index];
     if ((check.kind === 'command' ? from : check.host) === undefined)
-      report(at, 'does not say where the check runs', 'give a request "host:", a command "from: NODE"');
-    if (from !== undefined) checkAmong('node', from, nodeNames, [...at, 'from'], report);
+      report(path, 'does not say where the check runs', 'give a request "host:", a command "from: NODE"');
+    if (from !== undefined) checkAmong('node', from, nodeNames, [...path, 'from'], report);
     if (users.findIndex((other) => other.check.id === check.id) < index)
-      report([...at, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
+      report([...path, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
     return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
 
@@ -66,7 +66,7 @@ const isCostly = (check: CheckSpec): boolean =>
 /** Makes the costly checks of a service secondary, if it has another check and no interval of its own. */
 const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): Service => {
   const { checks } = service;
-  // A TCP check does not count, because a calm node's ports are asked less often, too.
+  // A TCP check does not count, because a stable node's ports are probed less often, too.
   const hasMainCheck = checks.some(
     (check) => !isCostly(check) && check.kind !== 'tcp' && check.intervalMs === undefined,
   );
@@ -81,29 +81,33 @@ const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): 
 /** Applies the `services` block to the topology. `reportUnknown` is called for services that the topology lacks. */
 export const withThresholds = (
   topology: Topology,
-  { services: written = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
+  { services: serviceSettings = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
   defaults: Config['poll'],
   report: Report,
   reportUnknown = report,
 ): Topology => {
   const names = topology.services.map(({ name }) => name);
-  const entries = Object.entries(written);
+  const entries = Object.entries(serviceSettings);
   for (const [name] of entries) checkAmong('service', name, names, ['services', name], reportUnknown);
   const services = topology.services.map((service): Service => {
-    const own = written[service.name];
-    if (own === undefined) return withSecondaryChecks(service, defaults);
-    const hasOwnTimes = (own.interval ?? own.timeout) !== undefined;
-    const times = hasOwnTimes ? timesOf(['services', service.name], own, poll, report) : defaults;
+    const overrides = serviceSettings[service.name];
+    if (overrides === undefined) return withSecondaryChecks(service, defaults);
+    const overridesTiming = (overrides.interval ?? overrides.timeout) !== undefined;
+    const timing = overridesTiming
+      ? resolveTiming(['services', service.name], overrides, poll, report)
+      : defaults;
     const checks = service.checks.map((check): CheckSpec => {
       const { minIntervalMs = 0, maxTimeoutMs = Number.POSITIVE_INFINITY } =
         check.kind === 'command' ? COMMAND_LIMITS : {};
       return {
         ...check,
-        ...(own.slow !== undefined && { slowMs: own.slow }),
-        ...(times.intervalMs !== defaults.intervalMs && {
-          intervalMs: Math.max(minIntervalMs, times.intervalMs),
+        ...(overrides.slow !== undefined && { slowMs: overrides.slow }),
+        ...(timing.intervalMs !== defaults.intervalMs && {
+          intervalMs: Math.max(minIntervalMs, timing.intervalMs),
         }),
-        ...(times.timeoutMs !== defaults.timeoutMs && { timeoutMs: Math.min(maxTimeoutMs, times.timeoutMs) }),
+        ...(timing.timeoutMs !== defaults.timeoutMs && {
+          timeoutMs: Math.min(maxTimeoutMs, timing.timeoutMs),
+        }),
       };
     });
     return withSecondaryChecks({ ...service, checks }, defaults);

@@ -14,36 +14,40 @@ import type { ConfigFile } from './schema.ts';
 /** A bundle of all public authorities has about 250 KiB. */
 const PEM_MAX_KIB = 2048;
 
-type Kind = 'ca' | 'cert' | 'key';
+type PemKind = 'ca' | 'cert' | 'key';
 
-const NAMES: Readonly<Record<Kind, string>> = {
+const PEM_LABELS: Readonly<Record<PemKind, string>> = {
   ca: 'PEM certificate',
   cert: 'PEM certificate',
   key: 'PEM private key without a passphrase',
 };
 
-const isPem = (kind: Kind, text: string): boolean =>
+const isPem = (kind: PemKind, text: string): boolean =>
   tryRead(() => (kind === 'key' ? createPrivateKey(text) : new X509Certificate(text))).ok;
 
-type Pem = { readonly [K in Kind]?: string };
+type Pem = { readonly [K in PemKind]?: string };
 
 /** Reads the PEM files of the block at `path` in the configuration. Invalid files are reported and left out. */
 export const readPemFiles = (
-  files: { readonly [K in Kind]?: string | undefined },
+  files: { readonly [K in PemKind]?: string | undefined },
   path: readonly string[],
   source: NamedFiles,
 ): Pem => {
   const { report } = source;
-  const read = (kind: Kind): Pem => {
+  const read = (kind: PemKind): Pem => {
     const file = files[kind];
     if (file === undefined) return {};
-    const at = [...path, kind];
-    const remedy = `name a readable ${NAMES[kind]}`;
-    const wanted = { maxKib: PEM_MAX_KIB, isSecret: kind === 'key', isOfService: true, remedy };
-    const text = source.read(file, at, wanted);
+    const settingPath = [...path, kind];
+    const remedy = `name a readable ${PEM_LABELS[kind]}`;
+    const requirements = { maxKib: PEM_MAX_KIB, isSecret: kind === 'key', allowsServiceOwner: true, remedy };
+    const text = source.read(file, settingPath, requirements);
     if (text === undefined) return {};
     if (isPem(kind, text)) return { [kind]: text };
-    report(at, `"${file}" contains no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
+    report(
+      settingPath,
+      `"${file}" contains no ${PEM_LABELS[kind]}`,
+      'convert it with openssl, or name another file',
+    );
     return {};
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
@@ -57,9 +61,15 @@ const HEADERS_MAX_KIB = 64;
 const HEADER = /^([!#$%&'*+.^_`|~\w-]+):([\t\x20-\x7e]*)$/u;
 const HEADER_REMEDY = 'write it like Authorization: Bearer TOKEN';
 /** These headers describe the connection, so a file may not set them. */
-const OF_CONNECTION = new Set([
-  ...['connection', 'content-length', 'expect', 'keep-alive'],
-  ...['te', 'trailer', 'transfer-encoding', 'upgrade'],
+const CONNECTION_HEADERS = new Set([
+  'connection',
+  'content-length',
+  'expect',
+  'keep-alive',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
 ]);
 
 /** Reads one `Name: value` per line, as `curl -H @FILE` does. No message contains text of the file. */
@@ -74,14 +84,14 @@ const readHeaders = (
   const headers = new Map<string, string>();
   text.split(/\r?\n/u).forEach((line, index) => {
     if (line.trim() === '' || line.startsWith('#')) return;
-    const [, written = '', padded = ''] = HEADER.exec(line) ?? [];
-    const value = padded.trim();
-    const name = written.toLowerCase();
+    const [, rawName = '', rawValue = ''] = HEADER.exec(line) ?? [];
+    const value = rawValue.trim();
+    const name = rawName.toLowerCase();
     // A list in one line means the same as several lines with one name.
-    const before = headers.get(name);
-    if (value === '' || OF_CONNECTION.has(name))
+    const earlierValue = headers.get(name);
+    if (value === '' || CONNECTION_HEADERS.has(name))
       report(path, `line ${index + 1} of "${file}" is not a valid HTTP header`, HEADER_REMEDY);
-    else headers.set(name, before === undefined ? value : `${before}, ${value}`);
+    else headers.set(name, earlierValue === undefined ? value : `${earlierValue}, ${value}`);
   });
   return Object.fromEntries(headers);
 };
@@ -106,10 +116,10 @@ export const USUAL_NAMES: SeriesNames = { select: '', job: 'node', node: 'instan
 
 /** Reads the `prometheus` block and its files. */
 export const readPrometheus = (
-  written: NonNullable<ConfigFile['prometheus']>,
+  settings: NonNullable<ConfigFile['prometheus']>,
   source: NamedFiles,
 ): PrometheusConfig => {
-  const { url, headers, ca, scrape, ...names } = written;
+  const { url, headers, ca, scrape, ...names } = settings;
   const path = ['prometheus'];
   return {
     url: url.replace(/(?<!\/)\/+$/u, ''),

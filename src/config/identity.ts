@@ -15,14 +15,17 @@ import type { Config } from './types.ts';
 
 /** The file `ID.nodes` in the recordings folder lists a cluster's node ids, and `name:NAME` if it has a set name. */
 const NODES_SUFFIX = '.nodes';
-const namesIn = (ids: Iterable<string>): readonly string[] => [...ids].filter((id) => id.startsWith('name:'));
+const nameEntriesIn = (ids: Iterable<string>): readonly string[] =>
+  [...ids].filter((id) => id.startsWith('name:'));
 
 const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
-const nodeIdsIn = (file: string): ReadonlySet<string> => {
-  const read = readSafeText(file, NO_OTHERS);
-  const parsed = tryRead(() => ('text' in read ? z.array(z.string()).parse(JSON.parse(read.text)) : []));
+const readStoredIds = (file: string): ReadonlySet<string> => {
+  const content = readSafeText(file, NO_OTHERS);
+  const parsed = tryRead(() =>
+    'text' in content ? z.array(z.string()).parse(JSON.parse(content.text)) : [],
+  );
   return new Set(parsed.ok ? parsed.value : []);
 };
 
@@ -30,27 +33,33 @@ const nodeIdsIn = (file: string): ReadonlySet<string> => {
  * Returns the id of the stored cluster that is most similar to these nodes. More than half of the nodes of each must be
  * in the other, so that neither a shared host nor watching both at once merges staging and production.
  */
-const knownId = (nodeIds: ReadonlySet<string>, named: readonly string[], directory: string) => {
-  const names = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
-  const candidates = (names.ok ? names.value.toSorted() : []).flatMap((name) => {
-    const stored = nodeIdsIn(join(directory, name));
-    if (new Set([...named, ...namesIn(stored)]).size > 1) return [];
-    const known = stored.difference(new Set(namesIn(stored)));
-    const shared = known.intersection(nodeIds).size;
-    const isSecondNode = shared === 1 && known.size + nodeIds.size === 3;
-    if (2 * shared <= Math.max(known.size, nodeIds.size) && !isSecondNode) return [];
-    return [{ id: basename(name, NODES_SUFFIX), likeness: shared / known.union(nodeIds).size }];
+const findStoredClusterId = (
+  nodeIds: ReadonlySet<string>,
+  nameEntries: readonly string[],
+  directory: string,
+) => {
+  const fileNames = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
+  const candidates = (fileNames.ok ? fileNames.value.toSorted() : []).flatMap((name) => {
+    const storedIds = readStoredIds(join(directory, name));
+    const hasOtherName = new Set([...nameEntries, ...nameEntriesIn(storedIds)]).size > 1;
+    if (hasOtherName) return [];
+    const storedNodeIds = storedIds.difference(new Set(nameEntriesIn(storedIds)));
+    const sharedCount = storedNodeIds.intersection(nodeIds).size;
+    // A cluster that grows from one node to two, or shrinks to one, shares only half, but is still the same.
+    const isSecondNode = sharedCount === 1 && storedNodeIds.size + nodeIds.size === 3;
+    if (2 * sharedCount <= Math.max(storedNodeIds.size, nodeIds.size) && !isSecondNode) return [];
+    return [{ id: basename(name, NODES_SUFFIX), likeness: sharedCount / storedNodeIds.union(nodeIds).size }];
   });
-  return candidates.toSorted((one, other) => other.likeness - one.likeness)[0]?.id;
+  return candidates.toSorted((a, b) => b.likeness - a.likeness)[0]?.id;
 };
 
 /**
- * Gives the watched nodes and their cluster their ids. `written`: the nodes of the configuration file. If only some of
+ * Gives the watched nodes and their cluster their ids. `configuredNodes`: the nodes of the configuration file. If only some of
  * those are watched, the cluster is still that of all. Writes nothing.
  */
 export const withIdentity = (
-  watched: Inventory,
-  written: readonly ClusterNode[],
+  inventory: Inventory,
+  configuredNodes: readonly ClusterNode[],
   ssh: RouteSettings,
   environment: Environment & { readonly hostName?: string },
 ): { readonly inventory: Inventory & { readonly id: string }; readonly nodeIds: readonly string[] } => {
@@ -59,20 +68,25 @@ export const withIdentity = (
     if (target === undefined) return hashOf([name, address, [...ports]]);
     return hashOf([name, target === THIS_HOST ? environment.hostName : routeTo(target, sshOptions)]);
   };
-  const nodes = watched.nodes.map((node) => ({ ...node, id: idOf(node) }));
-  const own = new Set(nodes.map(({ id }) => id));
-  const whole = new Set(written.map(idOf));
-  const nodeIds = own.isSubsetOf(whole) ? whole : own;
-  const ids = [...nodeIds, ...(watched.isNamed ? [`name:${watched.cluster}`] : [])];
-  const id = knownId(nodeIds, namesIn(ids), statePath(environment, 'recordings')) ?? hashOf(ids.toSorted());
-  return { inventory: { ...watched, id, nodes }, nodeIds: ids };
+  const nodes = inventory.nodes.map((node) => ({ ...node, id: idOf(node) }));
+  const watchedIds = new Set(nodes.map(({ id }) => id));
+  const configuredIds = new Set(configuredNodes.map(idOf));
+  const nodeIds = watchedIds.isSubsetOf(configuredIds) ? configuredIds : watchedIds;
+  const ids = [...nodeIds, ...(inventory.isNamed ? [`name:${inventory.cluster}`] : [])];
+  const id =
+    findStoredClusterId(nodeIds, nameEntriesIn(ids), statePath(environment, 'recordings')) ??
+    hashOf(ids.toSorted());
+  return { inventory: { ...inventory, id, nodes }, nodeIds: ids };
 };
 
 /** Saves the cluster's node ids, so that its id survives a change of nodes. Call it when storing data under that id. */
 export const keepIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
   const file = `${directory}${NODES_SUFFIX}`;
-  const stored = nodeIdsIn(file);
+  const storedIds = readStoredIds(file);
   // A run without a configuration file keeps the stored name, or a cluster of another name could take over the id.
-  const next = new Set([...nodeIds, ...(namesIn(nodeIds).length > 0 ? [] : namesIn(stored))]);
-  if (stored.symmetricDifference(next).size > 0) saveState(file, [...next]);
+  const newIds = new Set([
+    ...nodeIds,
+    ...(nameEntriesIn(nodeIds).length > 0 ? [] : nameEntriesIn(storedIds)),
+  ]);
+  if (storedIds.symmetricDifference(newIds).size > 0) saveState(file, [...newIds]);
 };

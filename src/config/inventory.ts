@@ -19,7 +19,7 @@ import { isAddress, suggestName } from './topology/names.ts';
 import { checkAmong, within } from './topology/references.ts';
 import type { Refused, Report } from './topology/source.ts';
 
-type Common = {
+type NodeDefaults = {
   readonly topology: Topology;
   /** `tls.serverName`, for nodes without one of their own. */
   readonly serverName?: string;
@@ -27,9 +27,9 @@ type Common = {
   readonly via?: NodeEntry['via'];
 };
 
-const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry): ClusterNode => {
+const nodeOf = ({ topology, serverName, via: defaultVia }: NodeDefaults, entry: NodeEntry): ClusterNode => {
   const address = entry.address ?? entry.name;
-  const via = entry.via ?? common;
+  const via = entry.via ?? defaultVia;
   const certificateName = (entry.serverName ?? serverName)?.replaceAll('{node}', entry.name);
   return {
     name: entry.name,
@@ -48,19 +48,21 @@ const nodeOf = ({ topology, serverName, via: common }: Common, entry: NodeEntry)
 
 /** Describes each pair of services that share a unit, and so cannot share a node. `names` defaults to all services. */
 export const sameUnits = (topology: Topology, names?: readonly ServiceName[]): readonly string[] => {
-  const alike = servicesAlike(topology);
-  const here = topology.services.filter(({ name }) => names?.includes(name) !== false && alike.has(name));
-  return here.flatMap((one, index) =>
-    here.slice(index + 1).flatMap((other) => {
-      const unit = unitInBoth(one, other);
-      return unit === undefined ? [] : [`${one.name} and ${other.name} are both ${systemdName(unit)}`];
+  const servicesSharingUnits = servicesAlike(topology);
+  const services = topology.services.filter(
+    ({ name }) => names?.includes(name) !== false && servicesSharingUnits.has(name),
+  );
+  return services.flatMap((service, index) =>
+    services.slice(index + 1).flatMap((other) => {
+      const unit = unitInBoth(service, other);
+      return unit === undefined ? [] : [`${service.name} and ${other.name} are both ${systemdName(unit)}`];
     }),
   );
 };
 
 /** Builds the inventory from `nodes`. Reports duplicate nodes, unknown services and unused ports. */
 export const buildInventory = (
-  source: Common & {
+  source: NodeDefaults & {
     readonly cluster: string;
     readonly entries: readonly NodeEntry[];
     readonly report: Report;
@@ -68,18 +70,18 @@ export const buildInventory = (
 ): Inventory => {
   const { topology, entries } = source;
   const services = topology.services.map((service) => service.name);
-  const used = topology.services.flatMap((service) => [...service.ports, ...service.checks]);
-  const ports = [...new Set(used.map(({ port }) => String(port)))];
-  const seen = new Set<NodeName>();
+  const portUsers = topology.services.flatMap((service) => [...service.ports, ...service.checks]);
+  const ports = [...new Set(portUsers.map(({ port }) => String(port)))];
+  const seenNames = new Set<NodeName>();
   for (const [index, entry] of entries.entries()) {
     const report = within(source.report, 'nodes', index);
-    if (seen.has(entry.name))
+    if (seenNames.has(entry.name))
       report(['name'], `node ${entry.name} is listed twice`, 'remove or rename one of them');
-    seen.add(entry.name);
+    seenNames.add(entry.name);
     if (entry.address === undefined && !isAddress(entry.name))
       report(['name'], `"${entry.name}" is not a valid address`, 'add "address:" to this node');
-    for (const [at, service] of entry.services?.entries() ?? [])
-      checkAmong('service', service, services, ['services', at], report);
+    for (const [serviceIndex, service] of entry.services?.entries() ?? [])
+      checkAmong('service', service, services, ['services', serviceIndex], report);
     for (const text of sameUnits(topology, entry.services))
       report(
         [entry.services === undefined ? 'name' : 'services'],
@@ -95,11 +97,11 @@ export const buildInventory = (
 };
 
 /** Splits `ops@node01` into the user and the name. */
-const splitUser = (word: string): { readonly user?: string; readonly name: string } => {
-  const at = word.indexOf('@');
-  return at > 0 && isUserName(word.slice(0, at))
-    ? { user: word.slice(0, at), name: word.slice(at + 1) }
-    : { name: word };
+const splitUser = (selector: string): { readonly user?: string; readonly name: string } => {
+  const atSign = selector.indexOf('@');
+  return atSign > 0 && isUserName(selector.slice(0, atSign))
+    ? { user: selector.slice(0, atSign), name: selector.slice(atSign + 1) }
+    : { name: selector };
 };
 
 const withUser = (node: ClusterNode, user: string | undefined): ClusterNode =>
@@ -107,44 +109,53 @@ const withUser = (node: ClusterNode, user: string | undefined): ClusterNode =>
     ? node
     : { ...node, ssh: node.ssh.replace(/^(ssh:\/\/)?(?:[^@:]*@)?/u, `$1${user}@`) };
 
+const flagProblem = (message: string, remedy: string): Problem => ({
+  file: '--nodes',
+  path: '',
+  message,
+  remedy,
+});
+
+/** Validates one item of `--nodes`, which is a node's name, an address or `@tag`. */
+const selectorProblems = (selector: string, inventory: Inventory, topology: Topology): readonly Problem[] => {
+  const tag = tagInWord(selector);
+  if (tag !== undefined) {
+    return nodesTagged(inventory, tag).length > 0
+      ? []
+      : [flagProblem(`no node has the tag "${tag}"`, suggestName(selector, tagText(inventory)))];
+  }
+  if (inventory.nodes.some((node) => node.name === selector)) return [];
+  if (isIP(selector) === 0 && !(isNodeName(selector) && isAddress(selector)))
+    return [flagProblem(`"${selector}" is neither a host name nor an IP address`, 'write --nodes a,b,c')];
+  // A node without an entry is assumed to run all services.
+  const [conflict] = sameUnits(topology);
+  const remedy = `add ${selector} to "nodes:" in the configuration, with its "services:"`;
+  return conflict === undefined
+    ? []
+    : [flagProblem(`${conflict}, and it is unknown which ${selector} runs`, remedy)];
+};
+
 /**
  * The nodes of `--nodes a,@storage,ops@c`, in that order. Nodes in the configuration keep their settings; others are known
  * by name alone.
  */
 export const inventoryOfFlag = (
-  source: Common & { readonly inventory: Inventory; readonly words: readonly string[] },
+  source: NodeDefaults & { readonly inventory: Inventory; readonly words: readonly string[] },
 ): { readonly ok: true; readonly inventory: Inventory } | Refused => {
   const { inventory } = source;
   const logins = source.words.map(splitUser);
-  const words = logins.map(({ name }) => name);
-  const problem = (message: string, remedy: string): Problem => ({
-    file: '--nodes',
-    path: '',
-    message,
-    remedy,
-  });
-  const problems = words.flatMap((word, index) => {
-    if (word === '') return [problem('a name is empty', 'write --nodes a,b,c')];
-    if (words.indexOf(word) !== index) return [problem(`node ${word} is listed twice`, 'name it once')];
-    const tag = tagInWord(word);
-    if (tag !== undefined) {
-      return nodesTagged(inventory, tag).length > 0
-        ? []
-        : [problem(`no node has the tag "${tag}"`, suggestName(word, tagText(inventory)))];
-    }
-    if (inventory.nodes.some((node) => node.name === word)) return [];
-    if (isIP(word) === 0 && !(isNodeName(word) && isAddress(word)))
-      return [problem(`"${word}" is neither a host name nor an IP address`, 'write --nodes a,b,c')];
-    // A node without an entry is assumed to run all services.
-    const [both] = sameUnits(source.topology);
-    const remedy = `add ${word} to "nodes:" in the configuration, with its "services:"`;
-    return both === undefined ? [] : [problem(`${both}, and it is unknown which ${word} runs`, remedy)];
+  const selectors = logins.map(({ name }) => name);
+  const problems = selectors.flatMap((selector, index) => {
+    if (selector === '') return [flagProblem('a name is empty', 'write --nodes a,b,c')];
+    if (selectors.indexOf(selector) !== index)
+      return [flagProblem(`node ${selector} is listed twice`, 'name it once')];
+    return selectorProblems(selector, inventory, source.topology);
   });
   if (problems.length > 0) return { ok: false, problems };
   const users = new Map<NodeName, string | undefined>();
-  for (const { name: word, user } of logins) {
-    const tag = tagInWord(word);
-    for (const name of tag === undefined ? [word] : nodesTagged(inventory, tag))
+  for (const { name: selector, user } of logins) {
+    const tag = tagInWord(selector);
+    for (const name of tag === undefined ? [selector] : nodesTagged(inventory, tag))
       users.set(name, user ?? users.get(name));
   }
   const nodes = [...users].map(([name, user]) =>
@@ -181,19 +192,23 @@ export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Probl
     return { file, ...(line && { line }), path: '', message: sanitiseLine(message, 300), remedy };
   };
   try {
-    const typed = nodes === undefined ? undefined : expandList(nodes);
+    const flagSelectors = nodes === undefined ? undefined : expandList(nodes);
     source = file ?? source;
     const {
-      entries: listed = [],
+      entries: ansibleEntries = [],
       files,
       notes,
-    } = file === undefined ? {} : readAnsible(file, options, typed);
-    const [short = ''] = hostName.split('.');
-    const here = { name: isNodeName(short) ? short : 'localhost', address: '127.0.0.1', ssh: THIS_HOST };
-    const words = typed?.map((word) => (word === THIS_HOST ? here.name : word));
+    } = file === undefined ? {} : readAnsible(file, options, flagSelectors);
+    const [shortHostName = ''] = hostName.split('.');
+    const thisHost = {
+      name: isNodeName(shortHostName) ? shortHostName : 'localhost',
+      address: '127.0.0.1',
+      ssh: THIS_HOST,
+    };
+    const selectors = flagSelectors?.map((selector) => (selector === THIS_HOST ? thisHost.name : selector));
     return {
-      words: words ?? (file === undefined ? undefined : listed.map(({ name }) => name)),
-      entries: typed?.includes(THIS_HOST) ? withEntries(listed, [here]) : listed,
+      words: selectors ?? (file === undefined ? undefined : ansibleEntries.map(({ name }) => name)),
+      entries: flagSelectors?.includes(THIS_HOST) ? withEntries(ansibleEntries, [thisHost]) : ansibleEntries,
       files,
       notes: notes?.map(problemOf),
     };
@@ -203,17 +218,20 @@ export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Probl
   }
 };
 
-/** Adds `more` to the entries. A node in both keeps its `own` settings, and has the tags of both. */
-export const withEntries = (own: readonly NodeEntry[], more: readonly NodeEntry[]): readonly NodeEntry[] => {
-  const rest = new Map(more.map((entry) => [entry.name, entry]));
-  const merged = own.map((entry) => {
-    const other = rest.get(entry.name);
-    rest.delete(entry.name);
+/** Adds `additions` to the entries. A node in both keeps its `entries` settings, and has the tags of both. */
+export const withEntries = (
+  entries: readonly NodeEntry[],
+  additions: readonly NodeEntry[],
+): readonly NodeEntry[] => {
+  const unmergedByName = new Map(additions.map((entry) => [entry.name, entry]));
+  const merged = entries.map((entry) => {
+    const addition = unmergedByName.get(entry.name);
+    unmergedByName.delete(entry.name);
     return {
-      ...other,
+      ...addition,
       ...entry,
-      ...(other?.tags && { tags: [...new Set([...(entry.tags ?? []), ...other.tags])] }),
+      ...(addition?.tags && { tags: [...new Set([...(entry.tags ?? []), ...addition.tags])] }),
     };
   });
-  return [...merged, ...rest.values()];
+  return [...merged, ...unmergedByName.values()];
 };

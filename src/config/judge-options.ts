@@ -1,4 +1,4 @@
-/** Derives the options for checking and judging the cluster from the configuration. */
+/** Derives the options for checking and evaluating the cluster from the configuration. */
 
 import type { JudgeOptions } from '../model/cluster.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
@@ -6,7 +6,7 @@ import { readServiceHistory } from './service-history.ts';
 import type { Config } from './types.ts';
 
 /**
- * How long a silent service is not yet judged down while the first systemd snapshot is awaited. A first ssh connection
+ * How long a silent service is not yet considered down while the first systemd snapshot is awaited. A first ssh connection
  * takes a second or two, and a few more to a node that is still booting.
  */
 const FIRST_POLL_MS = 10_000;

@@ -1,4 +1,4 @@
-/** Reads the blocks `keys`, which assigns keys to commands, and `commands`, the operator's own. Checks their keys. */
+/** Reads two blocks of the configuration: `keys` rebinds built-in commands, and `commands` defines custom ones. */
 
 import { type OwnCommand, REBOOT } from '../model/actions/own-command.ts';
 import { BINDINGS } from '../state/keys/bindings.ts';
@@ -15,18 +15,48 @@ import type { Config } from './types.ts';
 const COMMANDS = remappable(BINDINGS);
 const NONE = 'none';
 /** YAML gives a lone `!`, `&` or `*` a meaning of its own. */
-const QUOTED = 'write the key in quotes: "!"';
+const QUOTE_REMEDY = 'write the key in quotes: "!"';
+
+/** Parses the key or list of keys of one command. Invalid and repeated keys are reported and left out. */
+const readChords = (command: string, value: NonNullable<ConfigFile['keys']>[string], report: Report) => {
+  const chords: string[] = [];
+  const texts = value === NONE ? [] : [value].flat().map(String);
+  for (const [index, text] of texts.entries()) {
+    const path = Array.isArray(value) ? ['keys', command, index] : ['keys', command];
+    const parsed = readChord(text);
+    if (!parsed.ok) report(path, `"${text}" ${parsed.message}`, text === '' ? QUOTE_REMEDY : parsed.remedy);
+    else if (chords.includes(parsed.chord)) report(path, `"${text}" is listed twice`, 'remove it');
+    else chords.push(parsed.chord);
+  }
+  return { chords, isValid: chords.length === texts.length };
+};
+
+/** Adds the keys of the custom commands to `keys`, and returns the path of each in the file. */
+const addCustomKeys = (
+  keys: Map<string, readonly string[]>,
+  commands: NonNullable<ConfigFile['commands']>,
+  report: Report,
+) => {
+  const customKeyPaths = new Map<string, readonly (string | number)[]>();
+  for (const [index, { name, key }] of commands.entries()) {
+    const [parsed, path] = [readChord(String(key)), ['commands', index, 'key']];
+    customKeyPaths.set(ownKey(name), path);
+    if (parsed.ok) keys.set(ownKey(name), [parsed.chord]);
+    else report(path, `"${key}" ${parsed.message}`, key === '' ? QUOTE_REMEDY : parsed.remedy);
+  }
+  return customKeyPaths;
+};
 
 /** Returns the keys of each command. Reports invalid keys, keys that cannot be assigned and conflicts. */
 export const readKeys = (
-  { keys: written = {}, commands = [] }: ConfigFile,
-  own: readonly OwnCommand[],
+  { keys: keySettings = {}, commands = [] }: ConfigFile,
+  customCommands: readonly OwnCommand[],
   report: Report,
 ): Config['ui']['keys'] => {
   const keys = new Map<string, readonly string[]>();
   /** Commands with invalid keys; they are left out of the search for conflicts. */
-  const invalid = new Set<string>();
-  for (const [command, value] of Object.entries(written)) {
+  const invalidCommands = new Set<string>();
+  for (const [command, value] of Object.entries(keySettings)) {
     if (!COMMANDS.includes(command)) {
       report(
         ['keys', command],
@@ -35,33 +65,18 @@ export const readKeys = (
       );
       continue;
     }
-    const isList = Array.isArray(value);
-    const chords: string[] = [];
-    const texts = value === NONE ? [] : [value].flat().map(String);
-    for (const [index, text] of texts.entries()) {
-      const fault = (message: string, remedy: string): void => {
-        invalid.add(command);
-        report(isList ? ['keys', command, index] : ['keys', command], `"${text}" ${message}`, remedy);
-      };
-      const read = readChord(text);
-      if (!read.ok) fault(read.message, text === '' ? QUOTED : read.remedy);
-      else if (chords.includes(read.chord)) fault('is listed twice', 'remove it');
-      else chords.push(read.chord);
-    }
+    const { chords, isValid } = readChords(command, value, report);
+    if (!isValid) invalidCommands.add(command);
     keys.set(command, chords);
   }
-  const places = new Map<string, readonly (string | number)[]>();
-  for (const [index, { name, key }] of commands.entries()) {
-    const [read, at] = [readChord(String(key)), ['commands', index, 'key']];
-    places.set(ownKey(name), at);
-    if (read.ok) keys.set(ownKey(name), [read.chord]);
-    else report(at, `"${key}" ${read.message}`, key === '' ? QUOTED : read.remedy);
-  }
-  const known = [...BINDINGS, ...own.map(ownBinding)].filter(({ command }) => !invalid.has(command));
-  const readable = new Map([...keys].filter(([command]) => !invalid.has(command)));
-  for (const { command, index, message, remedy } of keyFaults(known, readable)) {
-    const place = Array.isArray(written[command]) && index !== undefined ? [index] : [];
-    report(places.get(command) ?? ['keys', command, ...place], message, remedy);
+  const customKeyPaths = addCustomKeys(keys, commands, report);
+  const bindings = [...BINDINGS, ...customCommands.map(ownBinding)].filter(
+    ({ command }) => !invalidCommands.has(command),
+  );
+  const validKeys = new Map([...keys].filter(([command]) => !invalidCommands.has(command)));
+  for (const { command, index, message, remedy } of keyFaults(bindings, validKeys)) {
+    const indexPath = Array.isArray(keySettings[command]) && index !== undefined ? [index] : [];
+    report(customKeyPaths.get(command) ?? ['keys', command, ...indexPath], message, remedy);
   }
   return keys;
 };
@@ -69,20 +84,22 @@ export const readKeys = (
 const READ_TIMEOUT_MS = 10_000;
 const CHANGE_TIMEOUT_MS = 120_000;
 
-/** Reads the `commands` block. `known` lists the services; it is undefined if discovery may still find more. */
+/** Reads the `commands` block. `serviceNames` lists the services; it is undefined if discovery may still find more. */
 export const readCommands = (
-  written: NonNullable<ConfigFile['commands']>,
-  known: readonly string[] | undefined,
+  entries: NonNullable<ConfigFile['commands']>,
+  serviceNames: readonly string[] | undefined,
   report: Report,
 ): readonly OwnCommand[] =>
-  written.map(({ name, run, changes, services = [], oneNode = false, reboots = false, timeout }, index) => {
-    const at = ['commands', index];
-    if (written.findIndex((other) => other.name === name) < index)
-      report([...at, 'name'], `there are two commands ${name}`, 'give each its own name');
-    for (const [place, service] of services.entries())
-      if (known !== undefined) checkAmong('service', service, known, [...at, 'services', place], report);
+  entries.map(({ name, run, changes, services = [], oneNode = false, reboots = false, timeout }, index) => {
+    const path = ['commands', index];
+    if (entries.findIndex((other) => other.name === name) < index)
+      report([...path, 'name'], `there are two commands ${name}`, 'give each its own name');
+    for (const [serviceIndex, service] of services.entries())
+      if (serviceNames !== undefined)
+        checkAmong('service', service, serviceNames, [...path, 'services', serviceIndex], report);
     if (reboots && (!changes || services.length > 0))
-      report([...at, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
-    const timeoutMs = timeout ?? (reboots ? REBOOT.timeoutMs : changes ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS);
+      report([...path, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
+    const defaultMs = changes ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS;
+    const timeoutMs = timeout ?? (reboots ? REBOOT.timeoutMs : defaultMs);
     return { name, services, run, changes, oneNode, reboots, timeoutMs };
   });

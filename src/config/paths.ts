@@ -15,8 +15,8 @@ const xdg = (value: string | undefined, fallback: string): string =>
 
 /** The file named by flag or environment; it must exist. */
 export const requestedFile = (flag: string | undefined, { env, cwd }: Environment): string | undefined => {
-  const named = flag ?? (env.PLASMATOP_CONFIG || undefined);
-  return named === undefined ? undefined : resolve(cwd, named);
+  const path = flag ?? (env.PLASMATOP_CONFIG || undefined);
+  return path === undefined ? undefined : resolve(cwd, path);
 };
 
 /** The files to try when none was named; the first that exists is used. */

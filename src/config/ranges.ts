@@ -16,34 +16,45 @@ export class NodesFault extends Error {
   }
 }
 
-export const tooMany = (what: string): NodesFault =>
-  new NodesFault(`${what} names more than ${MAX_NODES} nodes`, 'name fewer, or read them from a Prometheus');
+export const tooMany = (subject: string): NodesFault =>
+  new NodesFault(
+    `${subject} names more than ${MAX_NODES} nodes`,
+    'name fewer, or read them from a Prometheus',
+  );
 
+/** Matches `7`, `01-09` or `a:f`, with an optional `:STEP`. */
 const RANGE = /^(?:(\d{1,9})(?:[-:](\d{1,9}))?|([a-z])[-:]([a-z]))(?::([1-9]\d{0,8}))?$/u;
 
-const valuesOf = (range: string, word: string): readonly string[] => {
-  const [, first = '', last = first, a, z = '', step = '1'] = RANGE.exec(range) ?? [];
+const valuesOf = (range: string, pattern: string): readonly string[] => {
+  const [, first = '', last = first, firstLetter, lastLetter = '', step = '1'] = RANGE.exec(range) ?? [];
   const [from, to] =
-    a === undefined ? [Number.parseInt(first, 10), Number(last)] : [a.charCodeAt(0), z.charCodeAt(0)];
+    firstLetter === undefined
+      ? [Number.parseInt(first, 10), Number(last)]
+      : [firstLetter.charCodeAt(0), lastLetter.charCodeAt(0)];
+  // The negation also catches NaN, which means that the text did not match.
   if (!(from <= to))
-    throw new NodesFault(`"${range}" in ${word} is not a range`, 'write it like node[01-50] or node[01,03]');
+    throw new NodesFault(
+      `"${range}" in ${pattern} is not a range`,
+      'write it like node[01-50] or node[01,03]',
+    );
   const length = Math.floor((to - from) / Number(step)) + 1;
-  if (length > MAX_NODES) throw tooMany(word);
+  if (length > MAX_NODES) throw tooMany(pattern);
   return Array.from({ length }, (_, index) => from + index * Number(step)).map((value) =>
-    a === undefined ? String(value).padStart(first.length, '0') : String.fromCharCode(value),
+    firstLetter === undefined ? String(value).padStart(first.length, '0') : String.fromCharCode(value),
   );
 };
 
-/** The names that one word stands for. Throws a `NodesFault`. */
-export const expandRanges = (word: string): readonly string[] => {
-  if (word.length > MAX_CHARS)
+/** The names that one pattern stands for. Throws a `NodesFault`. */
+export const expandRanges = (pattern: string): readonly string[] => {
+  if (pattern.length > MAX_CHARS)
     throw new NodesFault(`a name is longer than ${MAX_CHARS} characters`, 'shorten it');
   // The parts at odd indexes are the contents of the brackets.
-  return word.split(/\[([^[\]]*)\]/u).reduce<readonly string[]>(
+  return pattern.split(/\[([^[\]]*)\]/u).reduce<readonly string[]>(
     (names, part, index) => {
-      const ends = index % 2 === 0 ? [part] : part.split(',').flatMap((range) => valuesOf(range, word));
-      if (names.length * ends.length > MAX_NODES) throw tooMany(word);
-      return names.flatMap((name) => ends.map((end) => name + end));
+      const suffixes =
+        index % 2 === 0 ? [part] : part.split(',').flatMap((range) => valuesOf(range, pattern));
+      if (names.length * suffixes.length > MAX_NODES) throw tooMany(pattern);
+      return names.flatMap((name) => suffixes.map((suffix) => name + suffix));
     },
     [''],
   );
@@ -52,18 +63,20 @@ export const expandRanges = (word: string): readonly string[] => {
 /** The names in `a,node[01,03]`. Throws a `NodesFault`. */
 export const expandList = (list: string): readonly string[] => {
   const names: string[] = [];
-  let word = '';
+  let pattern = '';
   for (const part of list.split(',')) {
-    word += part;
-    if (word.length <= MAX_CHARS && word.lastIndexOf('[') > word.lastIndexOf(']')) word += ',';
+    pattern += part;
+    const isInBrackets = pattern.lastIndexOf('[') > pattern.lastIndexOf(']');
+    if (pattern.length <= MAX_CHARS && isInBrackets) pattern += ',';
     else {
-      if (names.push(...expandRanges(word.trim())) > MAX_NODES) throw tooMany('the list');
-      word = '';
+      names.push(...expandRanges(pattern.trim()));
+      if (names.length > MAX_NODES) throw tooMany('the list');
+      pattern = '';
     }
   }
-  if (word !== '')
+  if (pattern !== '')
     throw new NodesFault(
-      `"${word.slice(0, -1)}" is neither a name nor a range: it lacks a "]"`,
+      `"${pattern.slice(0, -1)}" is neither a name nor a range: it lacks a "]"`,
       'write it like node[01-50]',
     );
   return names;

@@ -11,25 +11,25 @@ export const SSH_CONFIG_MAX_KIB = 16 * 1024;
 /** `reason`: "no such file", "permission denied". */
 export type Unread = { readonly reason: string };
 
-const unfit = (stats: Stats, maxKib: number): Unread | undefined => {
+const failureFromStats = (stats: Stats, maxKib: number): Unread | undefined => {
   if (stats.isDirectory()) return { reason: 'it is a directory' };
   // Reading a pipe or a device may never end, and signals are not handled meanwhile.
   if (!stats.isFile()) return { reason: 'it is not a regular file' };
   return stats.size > maxKib * 1024 ? { reason: `it is larger than ${maxKib} KiB` } : undefined;
 };
 
-const unread = (error: unknown): Unread => {
+const failureFromError = (error: unknown): Unread => {
   if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return { reason: 'no such file' };
   if (['EACCES', 'EPERM'].includes(codeOf(error))) return { reason: 'permission denied' };
   return { reason: error instanceof Error ? error.message : 'it cannot be read' };
 };
 
-/** Returns why the file cannot be read, judging by stat alone, because opening a device may have side effects. */
+/** Returns why the file cannot be read, based on stat alone, because opening a device may have side effects. */
 export const lookAt = (path: string, maxKib = MAX_KIB): Unread | undefined => {
   try {
-    return unfit(statSync(path), maxKib);
+    return failureFromStats(statSync(path), maxKib);
   } catch (error) {
-    return unread(error);
+    return failureFromError(error);
   }
 };
 
@@ -38,18 +38,18 @@ export const readText = (
   path: string,
   maxKib = MAX_KIB,
 ): { readonly text: string; readonly stats: Stats } | Unread => {
-  const refused = lookAt(path, maxKib);
-  if (refused !== undefined) return refused;
+  const statFailure = lookAt(path, maxKib);
+  if (statFailure !== undefined) return statFailure;
   let handle: number | undefined;
   try {
     handle = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     const stats = fstatSync(handle);
-    const replaced = unfit(stats, maxKib);
-    if (replaced !== undefined) return replaced;
+    const openedFileFailure = failureFromStats(stats, maxKib);
+    if (openedFileFailure !== undefined) return openedFileFailure;
     const text = readFileSync(handle, 'utf8');
     return text.includes('\0') ? { reason: 'it is not a text file' } : { text, stats };
   } catch (error) {
-    return unread(error);
+    return failureFromError(error);
   } finally {
     if (handle !== undefined) closeSync(handle);
   }

@@ -19,7 +19,7 @@ import { lookAt, readText, type Unread } from './read-text.ts';
 import type { Report } from './topology/source.ts';
 
 /** `remedy` is absent if the file has the wrong owner, because the fix then depends on the kind of file. */
-type Unsafe = { readonly fault: string; readonly remedy?: string };
+type PermissionProblem = { readonly fault: string; readonly remedy?: string };
 
 /** The ids of the users that own the components of a path, and of the groups that may write to its folders. */
 type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
@@ -29,73 +29,92 @@ export type Owners = Accounts | 'any';
 
 export const NO_OTHERS: Owners = { users: new Set(), groups: new Set() };
 
+const WORLD_WRITABLE = 0o002;
+const GROUP_WRITABLE = 0o020;
+const GROUP_OR_WORLD_ACCESS = 0o077;
+const WORLD_ACCESS = 0o007;
 const STICKY = 0o1000;
 /** The limit of Linux. */
 const MAX_LINKS = 40;
 
 /** In a user namespace root has another number: that of the owner of `/`. */
-const isOwner = (uid: number, owners: Owners): boolean =>
+const isTrustedOwner = (uid: number, owners: Owners): boolean =>
   owners === 'any' ||
   uid === 0 ||
   uid === process.getuid?.() ||
   owners.users.has(uid) ||
   uid === statSync('/').uid;
 
-const writerFault = (stats: Stats, path: string, name: string, owners: Owners): Unsafe | undefined => {
+const writeAccessProblem = (
+  stats: Stats,
+  path: string,
+  name: string,
+  owners: Owners,
+): PermissionProblem | undefined => {
   const { mode, gid } = stats;
-  if ((mode & 0o002) !== 0) return { fault: `everybody may write to ${name}`, remedy: `chmod o-w ${path}` };
+  if ((mode & WORLD_WRITABLE) !== 0)
+    return { fault: `everybody may write to ${name}`, remedy: `chmod o-w ${path}` };
   // Many systems give each user a group of their own, which may write to all their files.
   const isForeignGroup = gid !== process.getgid?.() && gid !== 0;
   // A team keeps its configuration in a folder of its group.
   const isTeam = stats.isDirectory() && (owners === 'any' || owners.groups.has(gid));
-  return (mode & 0o020) !== 0 && isForeignGroup && !isTeam
+  return (mode & GROUP_WRITABLE) !== 0 && isForeignGroup && !isTeam
     ? { fault: `group ${gid} may write to ${name}`, remedy: `chmod g-w ${path}` }
     : undefined;
 };
 
-const faultOf = (stats: Stats, path: string, owners: Owners): Unsafe | undefined => {
-  const name = stats.isDirectory()
-    ? `the folder ${path}`
-    : stats.isSymbolicLink()
-      ? `the link ${path}`
-      : 'it';
-  if (!isOwner(stats.uid, owners)) return { fault: `${name} belongs to another user (uid ${stats.uid})` };
+const componentLabel = (stats: Stats, path: string): string => {
+  if (stats.isDirectory()) return `the folder ${path}`;
+  return stats.isSymbolicLink() ? `the link ${path}` : 'it';
+};
+
+const componentProblem = (stats: Stats, path: string, owners: Owners): PermissionProblem | undefined => {
+  const name = componentLabel(stats, path);
+  if (!isTrustedOwner(stats.uid, owners))
+    return { fault: `${name} belongs to another user (uid ${stats.uid})` };
   // A link has no mode of its own. In a folder like /tmp, nobody can replace what belongs to somebody else.
-  const isGuarded = stats.isSymbolicLink() || (stats.isDirectory() && (stats.mode & STICKY) !== 0);
-  return isGuarded ? undefined : writerFault(stats, path, name, owners);
+  const isModeIrrelevant = stats.isSymbolicLink() || (stats.isDirectory() && (stats.mode & STICKY) !== 0);
+  return isModeIrrelevant ? undefined : writeAccessProblem(stats, path, name, owners);
 };
 
 /**
  * Resolves an absolute path as the kernel does, starting at `/`, so that a checked component cannot be replaced later.
- * Returns the owners of the components. A missing file is safe if no other account can create it. Never throws.
+ * Returns the owners of the components. A missing file is safe if no other account can create it.
  */
-const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Accounts } => {
-  const seen = { users: new Set<number>(), groups: new Set<number>() };
-  const names = path.split('/');
+const walkPath = (path: string, owners: Owners): PermissionProblem | { readonly owners: Accounts } => {
+  const accounts = { users: new Set<number>(), groups: new Set<number>() };
+  const components = path.split('/');
   let folder = '/';
-  try {
-    for (let links = 0; names.length > 0; ) {
-      const here = join(folder, names.shift() ?? '');
-      const stats = lstatSync(here, { throwIfNoEntry: false });
-      if (stats === undefined) {
-        const shared = writerFault(lstatSync(folder), folder, `the folder ${folder}`, owners);
-        return shared === undefined ? { owners: seen } : { fault: shared.fault };
-      }
-      const fault = faultOf(stats, here, owners);
-      if (fault !== undefined) return fault;
-      seen.users.add(stats.uid);
-      if (stats.isDirectory() && (stats.mode & (0o020 | STICKY)) === 0o020) seen.groups.add(stats.gid);
-      if (!stats.isSymbolicLink()) {
-        folder = here;
-        continue;
-      }
-      links += 1;
-      if (links > MAX_LINKS) return { fault: 'its path has too many links' };
-      const target = readlinkSync(here);
-      folder = isAbsolute(target) ? '/' : dirname(here);
-      names.unshift(...target.split('/'));
+  let symlinkCount = 0;
+  while (components.length > 0) {
+    const componentPath = join(folder, components.shift() ?? '');
+    const stats = lstatSync(componentPath, { throwIfNoEntry: false });
+    if (stats === undefined) {
+      const folderProblem = writeAccessProblem(lstatSync(folder), folder, `the folder ${folder}`, owners);
+      return folderProblem === undefined ? { owners: accounts } : { fault: folderProblem.fault };
     }
-    return { owners: seen };
+    const fault = componentProblem(stats, componentPath, owners);
+    if (fault !== undefined) return fault;
+    accounts.users.add(stats.uid);
+    if (stats.isDirectory() && (stats.mode & (GROUP_WRITABLE | STICKY)) === GROUP_WRITABLE)
+      accounts.groups.add(stats.gid);
+    if (!stats.isSymbolicLink()) {
+      folder = componentPath;
+      continue;
+    }
+    symlinkCount += 1;
+    if (symlinkCount > MAX_LINKS) return { fault: 'its path has too many links' };
+    const target = readlinkSync(componentPath);
+    folder = isAbsolute(target) ? '/' : dirname(componentPath);
+    components.unshift(...target.split('/'));
+  }
+  return { owners: accounts };
+};
+
+/** Like `walkPath`, but never throws. */
+const checkPath = (path: string, owners: Owners): PermissionProblem | { readonly owners: Accounts } => {
+  try {
+    return walkPath(path, owners);
   } catch (error) {
     return {
       fault: `its path cannot be checked (${error instanceof Error ? error.message : String(error)})`,
@@ -111,68 +130,80 @@ export type SafeText = {
 };
 
 /** Reads the file at an absolute path. Never throws. */
-export const readSafeText = (path: string, owners: Owners, maxKib?: number): SafeText | Unread | Unsafe => {
-  const checked = lookAt(path, maxKib) ?? checkPath(path, owners);
-  if (!('owners' in checked)) return checked;
-  const read = readText(path, maxKib);
-  if ('reason' in read) return read;
-  const { text, stats } = read;
-  const isPrivate = (stats.mode & (stats.uid === process.getuid?.() ? 0o077 : 0o007)) === 0;
-  return faultOf(stats, path, owners) ?? { text, owners: checked.owners, isPrivate };
+export const readSafeText = (
+  path: string,
+  owners: Owners,
+  maxKib?: number,
+): SafeText | Unread | PermissionProblem => {
+  const pathCheck = lookAt(path, maxKib) ?? checkPath(path, owners);
+  if (!('owners' in pathCheck)) return pathCheck;
+  const content = readText(path, maxKib);
+  if ('reason' in content) return content;
+  const { text, stats } = content;
+  const isPrivate =
+    (stats.mode & (stats.uid === process.getuid?.() ? GROUP_OR_WORLD_ACCESS : WORLD_ACCESS)) === 0;
+  return componentProblem(stats, path, owners) ?? { text, owners: pathCheck.owners, isPrivate };
 };
 
-type Wanted = {
+type FileRequirements = {
   /** The remedy to report if the file cannot be read. */
   readonly remedy: string;
   readonly maxKib?: number;
   /** Other users must not be able to read the file. */
   readonly isSecret?: boolean;
   /** The file may belong to a service account, as the certificates in /etc/etcd do. Such a file can run nothing. */
-  readonly isOfService?: boolean;
+  readonly allowsServiceOwner?: boolean;
 };
 
 /** In these methods, `file` is a path as written in the configuration, and `at` is the path of its key. */
 export type NamedFiles = ReturnType<typeof namedFiles>;
 
 /** The first uid of human accounts (UID_MIN in login.defs). Lower uids are service accounts. */
-const FIRST_PERSON = 1000;
+const FIRST_HUMAN_UID = 1000;
 
-const withServices = (owners: Owners): Owners =>
+const withServiceAccounts = (owners: Owners): Owners =>
   owners === 'any'
     ? owners
-    : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_PERSON }).keys())) };
+    : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_HUMAN_UID }).keys())) };
 
-const COPY_IT = 'if you trust it, copy it to a folder of your own';
+const COPY_REMEDY = 'if you trust it, copy it to a folder of your own';
 
 /**
  * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
- * has these `owners`. `locate` resolves a path.
+ * has these `owners`.
  */
-export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report) => {
+export const namedFiles = (resolvePath: (path: string) => string, owners: Owners, report: Report) => {
   const paths: string[] = [];
-  const refuse = (file: string, at: readonly string[], { fault, remedy = COPY_IT }: Unsafe): void =>
-    report(at, `"${file}" is not used: ${fault}`, remedy);
+  const refuse = (
+    file: string,
+    at: readonly string[],
+    { fault, remedy = COPY_REMEDY }: PermissionProblem,
+  ): void => report(at, `"${file}" is not used: ${fault}`, remedy);
   return {
     report,
     /** The absolute paths of all files that were to be read so far. */
     paths,
     /** The text of the file; undefined after a problem was reported. */
-    read: (file: string, at: readonly string[], { remedy, maxKib, isSecret, isOfService }: Wanted) => {
-      const path = locate(file);
+    read: (
+      file: string,
+      at: readonly string[],
+      { remedy, maxKib, isSecret, allowsServiceOwner }: FileRequirements,
+    ) => {
+      const path = resolvePath(file);
       paths.push(path);
-      const read = readSafeText(path, isOfService ? withServices(owners) : owners, maxKib);
-      if ('reason' in read) report(at, `"${file}" cannot be read: ${read.reason}`, remedy);
-      else if ('fault' in read) refuse(file, at, read);
-      else if (isSecret && !read.isPrivate)
+      const content = readSafeText(path, allowsServiceOwner ? withServiceAccounts(owners) : owners, maxKib);
+      if ('reason' in content) report(at, `"${file}" cannot be read: ${content.reason}`, remedy);
+      else if ('fault' in content) refuse(file, at, content);
+      else if (isSecret && !content.isPrivate)
         report(at, `"${file}" can be read by others`, `chmod 600 ${path}`);
-      else return read.text;
+      else return content.text;
       return undefined;
     },
     /** The absolute path of a program, which need not exist yet. */
     program: (file: string, at: readonly string[]): string => {
-      const path = locate(file);
-      const checked = checkPath(path, owners);
-      if ('fault' in checked) refuse(file, at, checked);
+      const path = resolvePath(file);
+      const pathCheck = checkPath(path, owners);
+      if ('fault' in pathCheck) refuse(file, at, pathCheck);
       return path;
     },
   };
@@ -180,14 +211,14 @@ export const namedFiles = (locate: (path: string) => string, owners: Owners, rep
 
 /** Atomically replaces a JSON file in the state folder, because another console may be reading it. Never throws. */
 export const saveState = (file: string, value: object): void => {
-  const fresh = `${file}.${randomUUID()}`;
+  const temporaryFile = `${file}.${randomUUID()}`;
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     try {
-      writeFileSync(fresh, JSON.stringify(value), { mode: 0o600, flag: 'wx' });
-      renameSync(fresh, file);
+      writeFileSync(temporaryFile, JSON.stringify(value), { mode: 0o600, flag: 'wx' });
+      renameSync(temporaryFile, file);
     } finally {
-      rmSync(fresh, { force: true });
+      rmSync(temporaryFile, { force: true });
     }
   } catch {
     // A full or read-only home directory must not end the console.

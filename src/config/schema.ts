@@ -1,6 +1,6 @@
 /**
  * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in
- * docs/settings.md and docs/plasmatop.schema.json. load.ts handles files, references and dependent defaults.
+ * docs/settings.md and docs/plasmatop.schema.json. assemble.ts handles files, references and dependent defaults.
  */
 import * as z from 'zod';
 import { THEMES } from '../model/appearance.ts';

@@ -15,23 +15,23 @@ const MAX_KIB = 16 * 1024;
 
 /** Reads the saved history of the cluster's services. Never throws. */
 export const readServiceHistory = ({ record }: Pick<Config, 'record'>): readonly ServiceHistory[] => {
-  const read = readSafeText(record.historyFile, NO_OTHERS, MAX_KIB);
-  if (!('text' in read)) return [];
-  const parsed = tryRead(() => serviceHistorySchema.array().parse(JSON.parse(read.text)));
+  const content = readSafeText(record.historyFile, NO_OTHERS, MAX_KIB);
+  if (!('text' in content)) return [];
+  const parsed = tryRead(() => serviceHistorySchema.array().parse(JSON.parse(content.text)));
   return parsed.ok ? parsed.value : [];
 };
 
 type Services = ClusterHealth['services'];
 
-/** Saves the parts of the history that have changed since `before`. All other parts of the file are kept. */
+/** Saves the parts of the history that have changed since `previous`. All other parts of the file are kept. */
 export const saveServiceHistory = (
   config: Pick<Config, 'record'>,
-  now: Services,
-  before?: Services,
+  current: Services,
+  previous?: Services,
 ): void => {
-  if (now === before) return;
-  const changes = [...now.values()].flatMap(({ name, primaries, lastRuns }): ServiceHistory | [] => {
-    const old = before?.get(name);
+  if (current === previous) return;
+  const changes = [...current.values()].flatMap(({ name, primaries, lastRuns }): ServiceHistory | [] => {
+    const old = previous?.get(name);
     const group = primaries?.group ?? [];
     const change = {
       ...(group.length > 0 && !isDeepStrictEqual(group, old?.primaries?.group) && { group }),

@@ -11,15 +11,15 @@ const SYSTEM_CONFIG = '/etc/ssh/ssh_config';
 const DEPTH_MAX = 4;
 const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand', 'canonicaldomains'];
 
-type Applies = (host: string) => boolean;
-/** `isUnsure`: the setting is inside a `Match` block, whose condition is not evaluated. */
-type Scope = { readonly applies: Applies; readonly isUnsure: boolean };
+type HostPredicate = (host: string) => boolean;
+/** `isConditional`: the setting is inside a `Match` block, whose condition is not evaluated. */
+type Scope = { readonly applies: HostPredicate; readonly isConditional: boolean };
 type Setting = Scope & { readonly key: string; readonly value: string };
 
-const EVERYWHERE: Scope = { applies: () => true, isUnsure: false };
+const EVERYWHERE: Scope = { applies: () => true, isConditional: false };
 
 /** Most patterns are plain names, and a generated file has thousands of them. */
-const patternTest = (pattern: string): Applies => {
+const patternTest = (pattern: string): HostPredicate => {
   if (!/[*?]/u.test(pattern)) return (host) => host === pattern;
   const source = pattern
     .replace(/[.+^$()[\]{}|\\]/gu, '\\$&')
@@ -29,44 +29,74 @@ const patternTest = (pattern: string): Applies => {
   return (host) => regex.test(host);
 };
 
-const hostTest = (patterns: readonly string[]): Applies => {
-  const wanted = patterns.filter((one) => !one.startsWith('!')).map(patternTest);
-  const excluded = patterns.filter((one) => one.startsWith('!')).map((one) => patternTest(one.slice(1)));
-  return (host) => wanted.some((test) => test(host)) && !excluded.some((test) => test(host));
+const hostTest = (patterns: readonly string[]): HostPredicate => {
+  const includeTests = patterns.filter((pattern) => !pattern.startsWith('!')).map(patternTest);
+  const excludeTests = patterns
+    .filter((pattern) => pattern.startsWith('!'))
+    .map((pattern) => patternTest(pattern.slice(1)));
+  return (host) => includeTests.some((test) => test(host)) && !excludeTests.some((test) => test(host));
 };
 
 /** `folder`: where a relative `Include` starts. */
-type Place = { readonly home: string; readonly folder: string; readonly depth: number };
+type IncludeContext = { readonly home: string; readonly folder: string; readonly depth: number };
 
-const settingsIn = (lines: readonly string[], outer: Scope, place: Place): readonly Setting[] => {
+/** Returns the scope that a `Host` or `Match` line opens. Only the condition `originalhost` of `Match` is evaluated. */
+const blockScope = (key: 'host' | 'match', args: readonly string[], outer: Scope): Scope => {
+  const isMatchByName = key === 'match' && args.length === 2 && args[0]?.toLowerCase() === 'originalhost';
+  if (key === 'match' && !isMatchByName) return { ...outer, isConditional: true };
+  const test = hostTest(isMatchByName ? (args[1] ?? '').split(',') : args);
+  return { ...outer, applies: (host) => outer.applies(host) && test(host) };
+};
+
+const includedSettings = (
+  args: readonly string[],
+  scope: Scope,
+  context: IncludeContext,
+): readonly Setting[] => {
+  const paths = args.map((arg) => arg.replace(/^~(?=\/)/u, () => context.home));
+  const patterns = paths.map((path) => resolve(context.folder, path));
+  const files = patterns.flatMap((pattern) => globSync(pattern.replace(/\*+/gu, '*')).toSorted());
+  return files.flatMap((file) => readSettings(file, scope, { ...context, depth: context.depth + 1 }));
+};
+
+const isLoginFlag = (arg: string | undefined): boolean => arg === '-i' || arg === '-l';
+
+/** Removes the account and the key file from a ProxyCommand, because they differ between operators. */
+const valueWithoutLogin = (key: string, args: readonly string[]): string =>
+  args
+    .filter((arg, index) => !isLoginFlag(arg) && !isLoginFlag(args[index - 1]))
+    .map((arg) => (key === 'proxycommand' ? arg.slice(arg.lastIndexOf('@') + 1) : arg))
+    .join(' ');
+
+/** Splits `[ssh://][user@]host[:port]`. */
+const parseDestination = (target: string) => {
+  const address = target.slice(target.lastIndexOf('@') + 1).replace(/^ssh:\/\//u, '');
+  // A bare IPv6 address has no port.
+  const [, bracketed, plain, port] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/u.exec(address) ?? [];
+  return { host: bracketed ?? plain ?? address, port };
+};
+
+const parseSettings = (
+  lines: readonly string[],
+  outer: Scope,
+  context: IncludeContext,
+): readonly Setting[] => {
   let scope = outer;
   return lines.flatMap((line): readonly Setting[] => {
-    const [, keyword = '', rest = ''] = /^(\w+)[\s=]+([^\s=].*)$/u.exec(line.trim()) ?? [];
+    const [, keyword = '', argumentText = ''] = /^(\w+)[\s=]+([^\s=].*)$/u.exec(line.trim()) ?? [];
     const key = keyword.toLowerCase();
-    const words = (rest.split(' #')[0] ?? '').replaceAll('"', '').trim().split(/\s+/u);
-    const isByName = key === 'match' && words.length === 2 && words[0]?.toLowerCase() === 'originalhost';
-    if (key === 'match') scope = { ...outer, isUnsure: true };
-    if (key === 'host' || isByName) {
-      const test = hostTest(isByName ? (words[1] ?? '').split(',') : words);
-      scope = { ...outer, applies: (host) => outer.applies(host) && test(host) };
+    const args = (argumentText.split(' #')[0] ?? '').replaceAll('"', '').trim().split(/\s+/u);
+    if (key === 'host' || key === 'match') scope = blockScope(key, args, outer);
+    if (key === 'include' && context.depth < DEPTH_MAX) {
+      return includedSettings(args, scope, context);
     }
-    if (key === 'include' && place.depth < DEPTH_MAX) {
-      const paths = words.map((word) => word.replace(/^~(?=\/)/u, () => place.home));
-      const patterns = paths.map((path) => resolve(place.folder, path));
-      const files = patterns.flatMap((pattern) => globSync(pattern.replace(/\*+/gu, '*')).toSorted());
-      return files.flatMap((file) => settingsOf(file, scope, { ...place, depth: place.depth + 1 }));
-    }
-    // The account and the key in a ProxyCommand differ between operators.
-    const impersonal = words
-      .filter((word, at) => ![word, words[at - 1]].some((one) => one === '-i' || one === '-l'))
-      .map((word) => (key === 'proxycommand' ? word.slice(word.lastIndexOf('@') + 1) : word));
-    return ROUTE_KEYS.includes(key) ? [{ key, value: impersonal.join(' '), ...scope }] : [];
+    return ROUTE_KEYS.includes(key) ? [{ key, value: valueWithoutLogin(key, args), ...scope }] : [];
   });
 };
 
-const settingsOf = (file: string, scope: Scope, place: Place): readonly Setting[] => {
-  const read = readText(file, SSH_CONFIG_MAX_KIB);
-  return 'text' in read ? settingsIn(read.text.split('\n'), scope, place) : [];
+const readSettings = (file: string, scope: Scope, context: IncludeContext): readonly Setting[] => {
+  const content = readText(file, SSH_CONFIG_MAX_KIB);
+  return 'text' in content ? parseSettings(content.text.split('\n'), scope, context) : [];
 };
 
 /** `options`: `Key=value`, as for ssh's -o. */
@@ -80,29 +110,38 @@ export type RouteSettings = { readonly configFile?: string; readonly options: re
 export const sshRoutes = (
   { configFile, options }: RouteSettings,
   home: string,
-): ((target: string, own?: readonly string[]) => string) => {
-  const own = { home, folder: join(home, '.ssh'), depth: 0 };
-  const written = [
-    ...settingsOf(configFile ?? join(own.folder, 'config'), EVERYWHERE, own),
-    ...(configFile ? [] : settingsOf(SYSTEM_CONFIG, EVERYWHERE, { ...own, folder: dirname(SYSTEM_CONFIG) })),
+): ((target: string, nodeOptions?: readonly string[]) => string) => {
+  const userContext = { home, folder: join(home, '.ssh'), depth: 0 };
+  const fileSettings = [
+    ...readSettings(configFile ?? join(userContext.folder, 'config'), EVERYWHERE, userContext),
+    ...(configFile
+      ? []
+      : readSettings(SYSTEM_CONFIG, EVERYWHERE, { ...userContext, folder: dirname(SYSTEM_CONFIG) })),
   ];
-  const routeTo = (target: string, first: readonly string[], depth: number): string => {
-    const address = target.slice(target.lastIndexOf('@') + 1).replace(/^ssh:\/\//u, '');
-    // A bare IPv6 address has no port.
-    const [, bracketed, plain, port] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/u.exec(address) ?? [];
-    const host = bracketed ?? plain ?? address;
-    const all = [...settingsIn(first, EVERYWHERE, own), ...written].filter(({ applies }) => applies(host));
-    const find = (...keys: readonly string[]) =>
-      all.find(({ key, isUnsure }) => !isUnsure && keys.includes(key));
-    const { key, value = 'none' } = find('proxyjump', 'proxycommand') ?? {};
-    const isJump = key === 'proxyjump' && depth < DEPTH_MAX;
-    const proxies =
-      value === 'none' ? [] : isJump ? value.split(',').map((hop) => routeTo(hop, [], depth + 1)) : [value];
-    const hostName = (find('hostname')?.value ?? '%h').replaceAll('%h', () => host).toLowerCase();
-    const unsure = all.filter(({ isUnsure }) => isUnsure).map((one) => `${one.key}? ${one.value}`);
-    const domains = /[.:]/u.test(hostName) ? undefined : find('canonicaldomains')?.value;
-    const machine = domains === undefined ? hostName : `${hostName}.${domains}`;
-    return [...proxies, `${machine}:${port ?? find('port')?.value ?? 22}`, ...unsure].join(' > ');
+  const proxyRoutes = (proxy: Setting | undefined, depth: number): readonly string[] => {
+    if (proxy === undefined || proxy.value === 'none') return [];
+    if (proxy.key !== 'proxyjump' || depth >= DEPTH_MAX) return [proxy.value];
+    return proxy.value.split(',').map((hop) => routeTo(hop, [], depth + 1));
   };
-  return (target, first = []) => routeTo(target, [...first, ...options], 0);
+  const routeTo = (target: string, overrides: readonly string[], depth: number): string => {
+    const { host, port } = parseDestination(target);
+    const settings = [...parseSettings(overrides, EVERYWHERE, userContext), ...fileSettings].filter(
+      ({ applies }) => applies(host),
+    );
+    const firstSetting = (...keys: readonly string[]) =>
+      settings.find(({ key, isConditional }) => !isConditional && keys.includes(key));
+    const proxies = proxyRoutes(firstSetting('proxyjump', 'proxycommand'), depth);
+    const hostName = (firstSetting('hostname')?.value ?? '%h').replaceAll('%h', () => host).toLowerCase();
+    const conditionalSettings = settings
+      .filter(({ isConditional }) => isConditional)
+      .map((setting) => `${setting.key}? ${setting.value}`);
+    const domains = /[.:]/u.test(hostName) ? undefined : firstSetting('canonicaldomains')?.value;
+    const machine = domains === undefined ? hostName : `${hostName}.${domains}`;
+    return [
+      ...proxies,
+      `${machine}:${port ?? firstSetting('port')?.value ?? 22}`,
+      ...conditionalSettings,
+    ].join(' > ');
+  };
+  return (target, overrides = []) => routeTo(target, [...overrides, ...options], 0);
 };

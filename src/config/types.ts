@@ -10,9 +10,9 @@ import type { Credentials, ProbeTls } from '../observe/checks/dial.ts';
 import type { PrometheusConfig } from '../observe/prometheus/queries.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
 
-/** A block of the file, where schema.ts describes each key. `Own` takes the place of the keys in `Replaced`. */
-type Block<Name extends keyof ConfigFile, Replaced extends string = never, Own = unknown> = Readonly<
-  Omit<ConfigFile[Name], Replaced> & Own
+/** A block of the file, where schema.ts describes each key. `Replacement` takes the place of the keys in `Replaced`. */
+type Block<Name extends keyof ConfigFile, Replaced extends string = never, Replacement = unknown> = Readonly<
+  Omit<ConfigFile[Name], Replaced> & Replacement
 >;
 
 type UiConfig = {

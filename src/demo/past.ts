@@ -31,11 +31,12 @@ const measureNode = (
         { memory: unitMemoryAt(node, unit, atMs), cpu: percentBusy((ms) => unitCpuMs(node, unit, ms)) },
       ],
     );
-  const front = world.scenario.front?.name ?? '';
-  const traffic = (services.includes(front) ? requestsAt(upMs / 1000) : []).flatMap(({ path, count, ms }) =>
-    [`service:${front}`, pathTrendId(front, path)].map(
-      (id): Measurement => [id, { requests: count, errors: 0, p95: ms }],
-    ),
+  const frontService = world.scenario.front?.name ?? '';
+  const traffic = (services.includes(frontService) ? requestsAt(upMs / 1000) : []).flatMap(
+    ({ path, count, ms }) =>
+      [`service:${frontService}`, pathTrendId(frontService, path)].map(
+        (id): Measurement => [id, { requests: count, errors: 0, p95: ms }],
+      ),
   );
   return [[`node:${node}`, host], ...usage, ...traffic];
 };
@@ -43,11 +44,13 @@ const measureNode = (
 /** The samples up to the start of the demo, oldest first. A cluster that boots for the first time has none. */
 const pastSamples = (world: World): Samples =>
   Array.from({ length: world.scenario.begins === 'fresh' ? 0 : SAMPLES_KEPT }, (_, index) => {
-    const all = world.nodes().flatMap((node) => measureNode(world, node, (index - SAMPLES_KEPT) * SAMPLE_MS));
+    const measurements = world
+      .nodes()
+      .flatMap((node) => measureNode(world, node, (index - SAMPLES_KEPT) * SAMPLE_MS));
     return new Map(
-      [...Map.groupBy(all, ([id]) => id)].map(([id, same]) => [
+      [...Map.groupBy(measurements, ([id]) => id)].map(([id, group]) => [
         id,
-        together(same.map(([, figures]) => figures)),
+        together(group.map(([, figures]) => figures)),
       ]),
     );
   });

@@ -77,7 +77,7 @@ const buildNode = (
   const { runner, pki } = context;
   const node = files.name;
   const services = options.topology.services.filter(({ name }) => files.services.includes(name));
-  const portFor = (documented: number): number => files.ports.get(documented) ?? documented;
+  const portFor = (defaultPort: number): number => files.ports.get(defaultPort) ?? defaultPort;
   const endpoints = services.flatMap(({ name, checks }) => {
     const https = checks.filter(isHttp);
     return [...new Set(https.map((check) => check.port))].map((port) => ({
@@ -110,12 +110,12 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
   const names = nodeNames(options.nodes);
   const scenario = buildScenario(options.scenario, topology, names);
   const directory = await prepareDirectory();
-  const parts: PortServer[] = [];
+  const servers: PortServer[] = [];
   let runner: Runner | undefined;
   const claims: Closable[] = [];
   const stop = async (): Promise<void> => {
     runner?.stop();
-    for (const part of [...parts, ...claims.splice(0)]) part.close();
+    for (const server of [...servers, ...claims.splice(0)]) server.close();
     await rm(directory, { recursive: true, force: true, maxRetries: 3 });
   };
   const write = async (name: string, text: string): Promise<string> => {
@@ -141,23 +141,29 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
     const nodes = await Promise.all(
       world.nodes().map(async ({ name, services }) => {
         const host = newSshKey(ssh2.utils);
-        const taken = await takePorts(ports, topology, services);
-        return { name, services, ...taken, hostPublicKey: host.publicKey, hostPrivateKey: host.privateKey };
+        const nodePorts = await takePorts(ports, topology, services);
+        return {
+          name,
+          services,
+          ...nodePorts,
+          hostPublicKey: host.publicKey,
+          hostPrivateKey: host.privateKey,
+        };
       }),
     );
     const context = { ssh2, runner, pki, clientKey: parsedKey(ssh2.utils, client.publicKey) };
-    for (const node of nodes) parts.push(...buildNode(options, context, node));
+    for (const node of nodes) servers.push(...buildNode(options, context, node));
     await write('ca.pem', pki.ca);
     await write(CLIENT_KEY, client.privateKey);
     await write('known_hosts', knownHosts(nodes));
     const sshConfigFile = await write('ssh_config', sshConfig(directory, nodes, CLIENT_KEY));
     const configFile = await write('plasmatop.yaml', demoConfig(directory, topology, nodes));
     runner.subscribe(() => {
-      for (const part of parts) part.reflect();
+      for (const server of servers) server.reflect();
     });
     runner.sync();
-    await Promise.all(parts.map((part) => part.settled()));
-    const started = runner;
+    await Promise.all(servers.map((server) => server.settled()));
+    const startedRunner = runner;
     return {
       directory,
       configFile,
@@ -165,7 +171,7 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
       nodes: names,
       world,
       stop,
-      advanceTo: (worldMs) => started.jumpTo(worldMs),
+      advanceTo: (worldMs) => startedRunner.jumpTo(worldMs),
     };
   } catch (error) {
     await stop();

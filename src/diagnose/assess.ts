@@ -1,9 +1,11 @@
 /**
- * Judges the health of every instance (one service on one node), service and node from their checks and from systemd.
- * An instance is judged on its own facts first, then within its group and against its dependencies. A service is judged
- * from its instances, and a node from what runs on it. This is the first stage of the diagnosis. Pure.
+ * Evaluates the health of every instance (one service on one node), service and node from their checks and from
+ * systemd. An instance is evaluated on its own facts first, then within its group and against its dependencies. A
+ * service is evaluated from its instances, and a node from what runs on it. This is the first stage of the diagnosis.
+ * Pure.
  */
 import type { ClusterHealth, InstanceState, LevelState, NodeState, ServiceState } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
 import { share, shareMap } from '../model/share.ts';
 import { type Placement, placesOf } from '../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
@@ -20,17 +22,28 @@ import { judgeCapabilities } from './impact/capabilities.ts';
 /** When the instance went down. A start attempt does not reset this time, so that a crash loop is one outage. */
 const downSince = (
   { verdict }: JudgedInstance,
-  before: InstanceState | undefined,
+  previousState: InstanceState | undefined,
   nowMs: number,
 ): number | undefined => {
-  if (verdict === 'down') return before?.downSinceMs ?? nowMs;
-  return verdict === 'starting' || verdict === 'late' ? before?.downSinceMs : undefined;
+  if (verdict === 'down') return previousState?.downSinceMs ?? nowMs;
+  return verdict === 'starting' || verdict === 'late' ? previousState?.downSinceMs : undefined;
 };
 
-/** Converts a judged instance to its published state. Returns the previous object if nothing has changed. */
+/** The one explanation that is published: a failing dependency, a stop together with one, or a missing boot step. */
+const explanationOf = ({
+  blockedBy,
+  left,
+  unmet,
+}: JudgedInstance): Pick<InstanceState, 'blockedBy' | 'left' | 'unmet'> => {
+  if (blockedBy) return { blockedBy };
+  if (left) return { left };
+  return unmet === undefined ? {} : { unmet };
+};
+
+/** Converts an evaluated instance to its published state. Returns the previous object if nothing has changed. */
 const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
-  const before = previous?.instances.get(instance.id);
-  // The fields that only the judgement uses are left out: some of them change at every poll.
+  const previousState = previous?.instances.get(instance.id);
+  // The fields that only the evaluation uses are left out: some of them change at every poll.
   const {
     mayBeSymptom,
     hasTimeToStart,
@@ -43,18 +56,18 @@ const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): Ins
     ...state
   } = instance;
   const { blockedBy, left, unmet, ...publicFields } = state;
-  const isSame = before?.verdict === instance.verdict;
-  const downSinceMs = downSince(instance, before, nowMs);
-  return share(before, {
+  const hasSameVerdict = previousState?.verdict === instance.verdict;
+  const downSinceMs = downSince(instance, previousState, nowMs);
+  return share(previousState, {
     ...publicFields,
-    ...(blockedBy ? { blockedBy } : left ? { left } : unmet !== undefined && { unmet }),
-    sinceMs: isSame ? before.sinceMs : nowMs,
+    ...explanationOf(instance),
+    sinceMs: hasSameVerdict ? previousState.sinceMs : nowMs,
     ...(downSinceMs !== undefined && { downSinceMs }),
   });
 };
 
 /** A level is a layer of the topology, such as storage. Its verdict is the worst among its services. */
-const judgeLevels = (
+const evaluateLevels = (
   topology: Topology,
   states: ReadonlyMap<ServiceName, ServiceState>,
 ): readonly LevelState[] =>
@@ -75,13 +88,13 @@ const judgeLevels = (
 /** The age of the oldest answer that is outdated because this process lags behind its polls, ms; usually undefined. */
 const oldestStaleMs = (instances: readonly InstanceState[], { options }: JudgeInput): number | undefined => {
   const stale = isLagging(options) ? instances.filter(({ reason }) => reason?.kind === 'stale') : [];
-  return stale.length === 0 ? undefined : stale.reduce((most, { ageMs = 0 }) => Math.max(most, ageMs), 0);
+  return stale.length === 0 ? undefined : stale.reduce((maxMs, { ageMs = 0 }) => Math.max(maxMs, ageMs), 0);
 };
 
-/** Judges one instance on its own facts, and says until when the result may be cached. */
-const judgeStandalone = (place: Placement, nodeContext: NodeContext, input: JudgeInput) => {
+/** Evaluates one instance on its own facts, and says until when the result may be cached. */
+const evaluateStandalone = (placement: Placement, nodeContext: NodeContext, input: JudgeInput) => {
   const { facts, options, nowMs, previous } = input;
-  const { id, checks: checkIds, service, node } = place;
+  const { id, checks: checkIds, service, node } = placement;
   const instance = judgeInstanceUnits({
     id,
     checkIds,
@@ -95,7 +108,31 @@ const judgeStandalone = (place: Placement, nodeContext: NodeContext, input: Judg
     nowMs,
     before: previous?.instances.get(id),
   });
-  return { instance, untilMs: validUntilMs(instance, place, input) };
+  return { instance, untilMs: validUntilMs(instance, placement, input) };
+};
+
+const nodeStateOf = (
+  name: NodeName,
+  instances: readonly InstanceState[],
+  context: NodeContext,
+  { facts, previous, nowMs }: JudgeInput,
+): NodeState => {
+  const evaluated = judgeNode(instances, context);
+  const previousState = previous?.nodes.get(name);
+  const sinceMs = previousState?.verdict === evaluated.verdict ? previousState.sinceMs : nowMs;
+  const { wokeMs, refusingSinceMs } = context;
+  const connection = facts.links.get(name) ?? { state: 'none' };
+  return { name, ...evaluated, wokeMs, refusingSinceMs, sinceMs, link: connection };
+};
+
+/** The age of the newest check result or systemd snapshot, ms; undefined before the first one. */
+const newestObservationAgeMs = ({ facts, nowMs }: JudgeInput): number | undefined => {
+  const observations = [
+    ...[...facts.checks.values()].flatMap(({ last }) => last ?? []),
+    ...facts.units.values(),
+  ];
+  const newestMs = observations.reduce((maxMs, { atMs }) => Math.max(maxMs, atMs), -Infinity);
+  return observations.length === 0 ? undefined : Math.max(0, nowMs - newestMs);
 };
 
 /** The health as of `nowMs`. Never throws. Parts that equal those of the previous state are the same objects. */
@@ -103,58 +140,55 @@ export const assessHealth = (input: JudgeInput): ClusterHealth => {
   const { topology, inventory, facts, nowMs, previous, options } = input;
   const placements = placesOf(topology, inventory);
   const cache = cacheFor(input, placements);
-  const judgeContext = contextJudge(input, placements);
+  const evaluateContext = contextJudge(input, placements);
   const contexts = inventory.nodes.map((node, index) =>
-    cache.context(node.name, index, () => judgeContext(node, index)),
+    cache.context(node.name, index, () => evaluateContext(node, index)),
   );
   // Every node has a context.
   const contextAt = (nodeIndex: number) => contexts[nodeIndex] as NodeContext;
   const standalone = placements.all.map(
-    (place) =>
-      cache.standalone(place, contextAt(place.at)) ?? judgeStandalone(place, contextAt(place.at), input),
+    (placement) =>
+      cache.standalone(placement, contextAt(placement.at)) ??
+      evaluateStandalone(placement, contextAt(placement.at), input),
   );
-  const results = judgeServices(
+
+  const evaluatedServices = judgeServices(
     input,
     placements,
     contexts,
     standalone.map(({ instance }) => instance),
   );
-  const members = results.flatMap((result) => result.members);
+  const members = evaluatedServices.flatMap((result) => result.members);
   const instances = members.map((member, index) => cache.instance(member, index) ?? toState(member, input));
   const instancesById = cache.instancesById(instances);
+
   const nodeStates = inventory.nodes.map(({ name }, nodeIndex): NodeState => {
     const context = contextAt(nodeIndex);
     const cached = cache.node(name, nodeIndex, context, instances);
     if (cached !== undefined) return cached;
-    const onNode = (placements.byNode[nodeIndex] ?? []).flatMap(({ index }) => instances[index] ?? []);
-    const judged = judgeNode(onNode, context);
-    const before = previous?.nodes.get(name);
-    const sinceMs = before?.verdict === judged.verdict ? before.sinceMs : nowMs;
-    const { wokeMs, refusingSinceMs } = context;
-    const link = facts.links.get(name) ?? { state: 'none' };
-    return { name, ...judged, wokeMs, refusingSinceMs, sinceMs, link };
+    const nodeInstances = (placements.byNode[nodeIndex] ?? []).flatMap(({ index }) => instances[index] ?? []);
+    return nodeStateOf(name, nodeInstances, context, input);
   });
   const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
-  const services = shareMap(previous?.services, new Map(results.map(({ state }) => [state.name, state])));
+  const services = shareMap(
+    previous?.services,
+    new Map(evaluatedServices.map(({ state }) => [state.name, state])),
+  );
   const capabilities = judgeCapabilities({ topology, services, instances: instancesById, nodes });
-  const observations = [
-    ...[...facts.checks.values()].flatMap(({ last }) => last ?? []),
-    ...facts.units.values(),
-  ];
-  const newestMs = observations.reduce((most, { atMs }) => Math.max(most, atMs), -Infinity);
+
   const health: ClusterHealth = {
     topology,
     inventory,
     facts,
     options,
     atMs: nowMs,
-    levels: share(previous?.levels, judgeLevels(topology, services)),
+    levels: share(previous?.levels, evaluateLevels(topology, services)),
     services,
     instances: instancesById,
     nodes,
     capabilities: share(previous?.capabilities, capabilities),
     counts: share(previous?.counts, countVerdicts(instances)),
-    dataAgeMs: observations.length === 0 ? undefined : Math.max(0, nowMs - newestMs),
+    dataAgeMs: newestObservationAgeMs(input),
     oldMs: oldestStaleMs(instances, input),
     insecure: instances.some((instance) => instance.insecure),
   };

@@ -1,7 +1,7 @@
 /**
  * The one list of what should be visible but is not: the subjects that could not be read on a node, such as its logs,
- * and the checks that cannot run there. Each entry has a reason and a remedy. The console, `status` and `doctor` all show
- * this list. Pure.
+ * and the checks that cannot run there. Each entry has a reason and a remedy. The console, `status` and `doctor` all
+ * show this list. Pure.
  */
 import { type BlindSpot, splitRemedyText } from '../model/blind-spot.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
@@ -17,8 +17,8 @@ type Source = {
 };
 
 /** The header names at most this many subjects in a sentence, and has this many sentences for different nodes. */
-const SUBJECTS_NAMED = 3;
-const NODE_GROUPS_NAMED = 2;
+const MAX_NAMED_SUBJECTS = 3;
+const MAX_NAMED_NODE_GROUPS = 2;
 const DEFAULT_REMEDY = 'add a check for it in the topology file, and remove the line from unanswered';
 
 const subjectsOf = (spots: readonly BlindSpot[]): readonly string[] => [
@@ -26,11 +26,11 @@ const subjectsOf = (spots: readonly BlindSpot[]): readonly string[] => [
 ];
 
 /** What the collectors could not read. Empty while the ssh connection is down, which is reported by itself. */
-const unreadOn = ({ facts }: Source, node: NodeName): readonly BlindSpot[] =>
+const unreadableSubjectsOn = ({ facts }: Source, node: NodeName): readonly BlindSpot[] =>
   (facts.links.get(node)?.state === 'up' && facts.blindSpots.get(node)) || [];
 
 /** The checks that cannot run. The subject of each is the title of its service. */
-const uncheckedOn = ({ topology, inventory }: Source, node: NodeName): readonly BlindSpot[] => {
+const unrunnableChecksOn = ({ topology, inventory }: Source, node: NodeName): readonly BlindSpot[] => {
   const names = inventory.nodes.find(({ name }) => name === node)?.services ?? [];
   return topology.services.flatMap(({ name, title, unanswered }) =>
     ((names.includes(name) && unanswered) || []).map((text): BlindSpot => {
@@ -42,43 +42,48 @@ const uncheckedOn = ({ topology, inventory }: Source, node: NodeName): readonly 
 
 /** Lists all blind spots of a node. */
 export const listBlindSpots = (source: Source, node: NodeName): readonly BlindSpot[] => [
-  ...unreadOn(source, node),
-  ...uncheckedOn(source, node),
+  ...unreadableSubjectsOn(source, node),
+  ...unrunnableChecksOn(source, node),
 ];
 
 /**
- * Describes a node's blind spots: "disks and memory: the node refuses the command". Subjects share an entry only if both
- * their reason and their remedy are the same.
+ * Describes a node's blind spots: "disks and memory: the node refuses the command". Subjects share an entry only if
+ * both their reason and their remedy are the same.
  */
 export const blindSpotsOn = (source: Source, node: NodeName) =>
   [...Map.groupBy(listBlindSpots(source, node), ({ why, remedy }) => `${why}\n${remedy}`).values()].flatMap(
-    (same) =>
-      same[0] ? { words: `${subjectsOf(same).join(', ')}: ${same[0].why}`, remedy: same[0].remedy } : [],
+    (group) =>
+      group[0] ? { words: `${subjectsOf(group).join(', ')}: ${group[0].why}`, remedy: group[0].remedy } : [],
   );
 
 const shortList = (subjects: readonly string[]): string =>
-  subjects.length <= SUBJECTS_NAMED
+  subjects.length <= MAX_NAMED_SUBJECTS
     ? subjects.join(', ')
-    : `${subjects.slice(0, SUBJECTS_NAMED - 1).join(', ')} and ${subjects.length - SUBJECTS_NAMED + 1} more`;
+    : `${subjects.slice(0, MAX_NAMED_SUBJECTS - 1).join(', ')} and ${subjects.length - MAX_NAMED_SUBJECTS + 1} more`;
 
 /** One sentence for each set of nodes that lack the same subjects. The reason is given if there is only one. */
 const unreadSentences = (source: Source, hides: BlindSpot['hides']): readonly string[] => {
   const { links } = source.facts;
   const nodes = [...links.keys()]
-    .map((node) => ({ node, spots: unreadOn(source, node).filter((spot) => spot.hides === hides) }))
+    .map((node) => ({
+      node,
+      spots: unreadableSubjectsOn(source, node).filter((spot) => spot.hides === hides),
+    }))
     .filter(({ spots }) => spots.length > 0);
   const groups = [...Map.groupBy(nodes, ({ spots }) => subjectsOf(spots).join('\n')).values()];
-  const sentences = groups.slice(0, NODE_GROUPS_NAMED).map((group) => {
+  const sentences = groups.slice(0, MAX_NAMED_NODE_GROUPS).map((group) => {
     const spots = group.flatMap((one) => one.spots);
     const [why, secondReason] = new Set(spots.map((spot) => spot.why));
     const reason = secondReason === undefined && groups.length === 1 ? ` (${why})` : '';
     const names = group.map(({ node }) => node);
     return `Cannot read on ${onNodes(names, links.size)}: ${shortList(subjectsOf(spots))}${reason}.`;
   });
-  const others = groups.slice(NODE_GROUPS_NAMED).flatMap((group) => group.map(({ node }) => node));
-  return others.length === 0
+  const remainingNodes = groups
+    .slice(MAX_NAMED_NODE_GROUPS)
+    .flatMap((group) => group.map(({ node }) => node));
+  return remainingNodes.length === 0
     ? sentences
-    : [...sentences, `More blind spots on ${onNodes(others, links.size)}.`];
+    : [...sentences, `More blind spots on ${onNodes(remainingNodes, links.size)}.`];
 };
 
 /**
@@ -86,7 +91,7 @@ const unreadSentences = (source: Source, hides: BlindSpot['hides']): readonly st
  * blind spots that hide the given kind of information count. Undefined if there is none.
  */
 export const blindSpotSentence = (source: Source, hides: BlindSpot['hides']): string | undefined => {
-  const unchecked = source.inventory.nodes.flatMap(({ name }) => uncheckedOn(source, name));
+  const unchecked = source.inventory.nodes.flatMap(({ name }) => unrunnableChecksOn(source, name));
   const services = subjectsOf(unchecked.filter((spot) => spot.hides === hides));
   const checks = services.length === 0 ? [] : [`Not fully checked: ${shortList(services)}.`];
   return [...unreadSentences(source, hides), ...checks].join(' ') || undefined;
@@ -94,11 +99,13 @@ export const blindSpotSentence = (source: Source, hides: BlindSpot['hides']): st
 
 /** The blind spots of the whole cluster. Nodes with the same one share an entry. */
 export const clusterBlindSpots = (source: Source) => {
-  const all = source.inventory.nodes.flatMap(({ name: node }) =>
+  const allSpots = source.inventory.nodes.flatMap(({ name: node }) =>
     listBlindSpots(source, node).map((spot) => ({ ...spot, node })),
   );
-  return groupsOf(all, ({ subject, why, remedy }) => [subject, why, remedy].join('\n')).map((same) => ({
-    text: `${same[0].subject} on ${onNodes([...new Set(same.map(({ node }) => node))], source.inventory.nodes.length)}: ${same[0].why}`,
-    remedy: same[0].remedy,
-  }));
+  const groups = groupsOf(allSpots, ({ subject, why, remedy }) => [subject, why, remedy].join('\n'));
+  return groups.map((group) => {
+    const { subject, why, remedy } = group[0];
+    const nodes = [...new Set(group.map(({ node }) => node))];
+    return { text: `${subject} on ${onNodes(nodes, source.inventory.nodes.length)}: ${why}`, remedy };
+  });
 };

@@ -1,4 +1,7 @@
-/** Judges a whole cluster at one moment. This is the diagnosis pipeline from facts to findings and the headline. Pure. */
+/**
+ * Evaluates a whole cluster at one moment. This is the diagnosis pipeline from facts to findings and the headline.
+ * Pure.
+ */
 import type { Cluster } from '../model/cluster.ts';
 import { assessmentOf } from '../model/lookup.ts';
 import { assessHealth } from './assess.ts';
@@ -10,7 +13,7 @@ import { summarise } from './summary/summarise.ts';
 import { withFindings } from './summary/with-findings.ts';
 
 /**
- * Judges the facts as of `nowMs`, and never throws. Parts that equal those of the previous judgement are the same
+ * Evaluates the facts as of `nowMs`, and never throws. Parts that equal those of the previous evaluation are the same
  * objects, so that views can compare them by reference.
  */
 export const judge = (input: JudgeInput & { readonly previous?: Cluster | undefined }): Cluster => {

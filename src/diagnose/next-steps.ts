@@ -1,7 +1,9 @@
 /**
- * Turns the causes of an outage into an ordered list of repair steps. Each cause's detector proposes its own steps. This
- * file adds those that span causes: starting what is left down on a node (a "bring-up"), undoing a recent change,
- * repairing ssh, and waiting for a service that is starting. A "last resort" is a restart that may not help. Pure.
+ * Turns the causes of an outage into an ordered list of repair steps. Each cause's detector proposes its own steps.
+ * This file adds those that span causes: starting what is left down on a node (a "bring-up"), undoing a recent change,
+ * repairing ssh, and waiting for a service that is starting. A `Proposal` is a step before it is ordered: `position`
+ * is its place in the order, and `brings` lists the instances that it restores. A "last resort" is a restart that may
+ * not help. Pure.
  */
 
 import { targetPhrase, unitLabel } from '../model/actions/action-name.ts';
@@ -52,16 +54,16 @@ import {
 export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 
 /** The snapshot as it will be when these units run. */
-const withRunning = (snapshot: NodeUnits, up: readonly UnitName[]): NodeUnits => ({
+const withRunning = (snapshot: NodeUnits, runningUnits: readonly UnitName[]): NodeUnits => ({
   ...snapshot,
-  units: snapshot.units.map((unit) => (up.includes(unit.unit) ? { ...unit, ...RUNNING } : unit)),
+  units: snapshot.units.map((unit) => (runningUnits.includes(unit.unit) ? { ...unit, ...RUNNING } : unit)),
 });
 
 /**
  * Returns the steps for the units that will still be down on a node after the restarts in `reruns`. A start of the boot
  * target brings all of them back at once; a single stopped unit is started alone.
  */
-const startsOn = (
+const startStepsOn = (
   cluster: Cluster,
   node: ClusterNode,
   causes: readonly Finding[],
@@ -69,24 +71,30 @@ const startsOn = (
 ): readonly Proposal[] => {
   const { facts } = cluster;
   const snapshot = facts.units.get(node.name);
-  const first = causes.find((cause) => detectorOf(cause).needsOnlyStart) ?? causes[0];
-  if (snapshot === undefined || first === undefined) return [];
+  const leadingStartCause = causes.find((cause) => detectorOf(cause).needsOnlyStart) ?? causes[0];
+  if (snapshot === undefined || leadingStartCause === undefined) return [];
   const topology = topologyOn(cluster.topology, node);
-  const up = reruns.flatMap((one) => proposedUnit(cluster, one) ?? []);
-  const { starts } = deadUnits(topology, node, withRunning(snapshot, up), facts.conditions.get(node.name));
-  const singles = causes.flatMap((cause) =>
+  const runningUnits = reruns.flatMap((proposal) => proposedUnit(cluster, proposal) ?? []);
+  const { starts } = deadUnits(
+    topology,
+    node,
+    withRunning(snapshot, runningUnits),
+    facts.conditions.get(node.name),
+  );
+  const singleStarts = causes.flatMap((cause) =>
     cause.subjects
       .filter((subject) => subjectNode(subject) === node.name)
       .flatMap((subject) => detectorOf(cause).start?.(cause, cluster, subject) ?? []),
   );
-  const singleUnits = singles.map((one) => proposedUnit(cluster, one));
+  const singleUnits = singleStarts.map((proposal) => proposedUnit(cluster, proposal));
   const brings = instancesWith(cluster, node.name, starts);
   // A replica may have to wait for its primary, which in turn may need the other units of this node.
-  const mustWait = singles.length > 0 && brings.some((member) => promotionHazard(cluster, member));
-  if (mustWait || starts.every((unit) => singleUnits.includes(unit))) return withObstacles(cluster, singles);
+  const mustWait = singleStarts.length > 0 && brings.some((member) => promotionHazard(cluster, member));
+  if (mustWait || starts.every((unit) => singleUnits.includes(unit)))
+    return withObstacles(cluster, singleStarts);
   const bringUp: Proposal = {
     id: `bring-up ${node.name}`,
-    cause: first.id,
+    cause: leadingStartCause.id,
     action: { verb: 'bring-up', target: { kind: 'node', node: node.name } },
     words: startText(topology, starts, node.name),
     why: `starts ${listNames(starts.map(unitLabel))}`,
@@ -96,16 +104,16 @@ const startsOn = (
     position: earliest(starts.map((unit) => startPosition(cluster, unit, node.name))),
     brings,
   };
-  const others = withObstacles(cluster, singles).flatMap((one): Proposal[] => {
+  const remainingStarts = withObstacles(cluster, singleStarts).flatMap((proposal): Proposal[] => {
     // A unit whose requirement is missing cannot be started, so that step comes before the bring-up.
-    if (!singles.includes(one)) return [{ ...one, position: before([one, bringUp]) }];
-    return starts.includes(proposedUnit(cluster, one) ?? '') ? [] : [one];
+    if (!singleStarts.includes(proposal)) return [{ ...proposal, position: before([proposal, bringUp]) }];
+    return starts.includes(proposedUnit(cluster, proposal) ?? '') ? [] : [proposal];
   });
-  return [bringUp, ...others];
+  return [bringUp, ...remainingStarts];
 };
 
 /** True if only failing checks show this cause, and one of its suspects is a proven fault. */
-const hasProvenRival = (cause: Finding, { causes }: Cluster): boolean =>
+const hasProvenSuspect = (cause: Finding, { causes }: Cluster): boolean =>
   cause.isUnexplained === true && suspectsOf(cause, causes).some(({ isUnexplained }) => !isUnexplained);
 
 /** Puts the manual step that the detector has advised before the cause's other steps. */
@@ -118,7 +126,7 @@ const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]
   const step = {
     ...manualStep(cause, cluster, text, brings),
     why,
-    lastResort: hasProvenRival(cause, cluster),
+    lastResort: hasProvenSuspect(cause, cluster),
   };
   const reruns = steps.filter(({ action }) => action?.verb === 'rerun');
   return [reruns.length === 0 ? step : { ...step, position: before(reruns), brings: [] }, ...steps];
@@ -141,7 +149,7 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
   if (
     first === undefined ||
     instances.length === 0 ||
-    hasProvenRival(cause, cluster) ||
+    hasProvenSuspect(cause, cluster) ||
     cause.isRestartSeries
   )
     return steps;
@@ -161,18 +169,18 @@ const withLogFirst = ({ causes }: Cluster, steps: readonly NextStep[]): readonly
     const related = [step.cause, ...(causes.find(({ id }) => id === step.cause)?.suspects ?? [])];
     return step === steps.find(({ cause }) => related.includes(cause));
   };
-  const at = steps.findIndex((step) => step.lastResort && step.action && comesFirst(step));
-  const guess = steps[at];
-  if (guess?.action === undefined) return steps;
-  const { id, cause, why, nodes, action } = guess;
-  const words = `${READ_LOG} ${targetPhrase(action.target)}`;
+  const guessIndex = steps.findIndex((step) => step.lastResort && step.action && comesFirst(step));
+  const guessedStep = steps[guessIndex];
+  if (guessedStep?.action === undefined) return steps;
+  const { id, cause, why, nodes, action } = guessedStep;
+  const text = `${READ_LOG} ${targetPhrase(action.target)}`;
   const defaults = { lastResort: false, regains: [] };
-  return steps.toSpliced(at, 0, {
+  return steps.toSpliced(guessIndex, 0, {
     ...defaults,
     id: `log ${id}`,
     cause,
     about: action.target,
-    words,
+    words: text,
     why,
     nodes,
   });
@@ -195,55 +203,60 @@ const sshObstacleOn = ({ inventory, nodes }: Cluster, node: NodeName): SshObstac
   nodeByName(inventory, node)?.ssh === undefined ? 'off' : sshFailureOf(nodes.get(node)?.link);
 
 const sshStepText = (
-  why: SshObstacle,
-  where: string,
+  obstacle: SshObstacle,
+  nodesText: string,
   [node = '']: readonly NodeName[],
 ): Pick<Proposal, 'words' | 'why' | 'action'> => {
-  if (why !== 'off' && why.kind === 'no-systemd') {
+  if (obstacle !== 'off' && obstacle.kind === 'no-systemd') {
     const action = { verb: 'bring-up', target: { kind: 'node', node } } as const;
-    return { words: `bring up ${node}`, why: why.detail, action };
+    return { words: `bring up ${node}`, why: obstacle.detail, action };
   }
-  if (why === 'off')
-    return { words: `turn on ssh to ${where}`, why: 'systemd then reports the cause, and actions work' };
-  const hop = why.atJump === true ? 'the jump host' : `ssh to ${where}`;
-  return { words: `fix ${hop}: ${why.remedy}`, why: why.detail };
+  if (obstacle === 'off')
+    return { words: `turn on ssh to ${nodesText}`, why: 'systemd then reports the cause, and actions work' };
+  const hop = obstacle.atJump === true ? 'the jump host' : `ssh to ${nodesText}`;
+  return { words: `fix ${hop}: ${obstacle.remedy}`, why: obstacle.detail };
 };
 
+/** A proposed action that cannot run, because ssh to its node does not work. */
+type BlockedProposal = { readonly proposal: Proposal; readonly obstacle: SshObstacle };
+
 /** Whether the step that repairs ssh replaces this one. A bring-up out of rescue mode starts all units anyway. */
-const isReplaced = ({ one, why }: { readonly one: Proposal; readonly why: SshObstacle }): boolean =>
-  one.lastResort || (why !== 'off' && why.kind === 'no-systemd');
+const isReplaced = ({ proposal, obstacle }: BlockedProposal): boolean =>
+  proposal.lastResort || (obstacle !== 'off' && obstacle.kind === 'no-systemd');
+
+/** Proposals with the same key share one step that repairs ssh. */
+const obstacleKey = ({ proposal, obstacle }: BlockedProposal): string => {
+  if (obstacle === 'off') return obstacle;
+  if (obstacle.kind === 'no-systemd') return `${obstacle.kind} ${proposal.nodes[0]}`;
+  return `${obstacle.kind}${obstacle.atJump ? ' jump-host' : ''}`;
+};
 
 /** Adds the steps that repair ssh, and removes the last resorts on those nodes. */
 const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
-  const blocked = proposals.flatMap((one) => {
-    const [node = ''] = one.nodes;
-    const why = one.action === undefined ? undefined : sshObstacleOn(cluster, node);
-    return why === undefined ? [] : [{ one, why }];
+  const blocked = proposals.flatMap((proposal): BlockedProposal[] => {
+    const [node = ''] = proposal.nodes;
+    const obstacle = proposal.action === undefined ? undefined : sshObstacleOn(cluster, node);
+    return obstacle === undefined ? [] : [{ proposal, obstacle }];
   });
   if (blocked.length === 0) return proposals;
-  const byObstacle = Map.groupBy(blocked, ({ one, why }) => {
-    if (why === 'off') return why;
-    if (why.kind === 'no-systemd') return `${why.kind} ${one.nodes[0]}`;
-    return `${why.kind}${why.atJump ? ' jump-host' : ''}`;
-  });
-  const first = [...byObstacle].flatMap(([key, found]): Proposal | [] => {
-    const [{ one, why } = {}] = found;
-    if (one === undefined || why === undefined) return [];
-    const concerned = new Set(found.flatMap((each) => each.one.nodes));
-    const nodes = cluster.inventory.nodes.flatMap(({ name }) => (concerned.has(name) ? [name] : []));
+  const sshSteps = [...Map.groupBy(blocked, obstacleKey)].flatMap(([key, group]): Proposal | [] => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const affectedNodes = new Set(group.flatMap(({ proposal }) => proposal.nodes));
+    const nodes = cluster.inventory.nodes.flatMap(({ name }) => (affectedNodes.has(name) ? [name] : []));
     return {
       id: `ssh ${key}`,
-      cause: one.cause,
+      cause: first.proposal.cause,
       nodes,
       lastResort: false,
-      ...sshStepText(why, onNodes(nodes, cluster.inventory.nodes.length), nodes),
+      ...sshStepText(first.obstacle, onNodes(nodes, cluster.inventory.nodes.length), nodes),
       // All other steps on the node need ssh.
       position: atService(-1),
-      brings: found.flatMap((each) => (isReplaced(each) ? each.one.brings : [])),
+      brings: group.filter(isReplaced).flatMap(({ proposal }) => proposal.brings),
     };
   });
-  const replaced = new Set(blocked.filter(isReplaced).map(({ one }) => one));
-  return [...first, ...proposals.filter((one) => !replaced.has(one))];
+  const replaced = new Set(blocked.filter(isReplaced).map(({ proposal }) => proposal));
+  return [...sshSteps, ...proposals.filter((proposal) => !replaced.has(proposal))];
 };
 
 const isComingUp = (instance: InstanceState): boolean =>
@@ -252,16 +265,16 @@ const isComingUp = (instance: InstanceState): boolean =>
 const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => {
   const { topology } = cluster;
   const { service, votes, expected, needed } = quorum;
-  const coming = membersOf(cluster, service).filter(isComingUp);
+  const startingMembers = membersOf(cluster, service).filter(isComingUp);
   const cause =
     cluster.causes.find(({ services }) => services.includes(service)) ??
     cluster.causes.find(
       ({ nodes, services }) =>
-        coming.some(({ node }) => nodes.includes(node)) &&
+        startingMembers.some(({ node }) => nodes.includes(node)) &&
         (services.length === 0 || services.some((name) => hardClosure(topology, service).includes(name))),
     );
-  if (coming.length === 0 || cause === undefined) return [];
-  const nodes = coming.map(({ node }) => node);
+  if (startingMembers.length === 0 || cause === undefined) return [];
+  const nodes = startingMembers.map(({ node }) => node);
   const index = topology.services.findIndex(({ name }) => name === service);
   const common = { cause: cause.id, nodes, position: { ...atService(index), phase: 'wait' } } as const;
   // A start counts as late after twice its expected time.
@@ -274,13 +287,13 @@ const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Propos
       why: votes < needed ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed` : 'no leader yet',
       lastResort: false,
       isWait: true,
-      brings: coming,
+      brings: startingMembers,
     },
     {
       ...common,
       id: `await ${service}`,
-      words: readLog(coming),
-      about: coming[0] && instanceSubject(coming[0]),
+      words: readLog(startingMembers),
+      about: startingMembers[0] && instanceSubject(startingMembers[0]),
       why: `if it is not up after ${formatAge(lateMs)}, check that the members can reach each other`,
       lastResort: true,
       brings: [],
@@ -289,7 +302,7 @@ const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Propos
 };
 
 /** A step to wait for each quorum that needs more of its members to start, unless it depends on another such quorum. */
-const awaitedMembers = (cluster: Cluster): readonly Proposal[] => {
+const allQuorumWaitSteps = (cluster: Cluster): readonly Proposal[] => {
   const quorums = [...cluster.services.values()].flatMap(({ quorum }) =>
     quorum?.standing === 'lost' || quorum?.standing === 'forming' ? [quorum] : [],
   );
@@ -312,28 +325,30 @@ const justStartedOn = (cluster: Cluster, service: ServiceName): readonly NodeNam
 };
 
 const waitText = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words' | 'why'> => {
-  const after = recoversAfter(cluster.services.get(service));
-  return after === undefined
+  const dependency = recoversAfter(cluster.services.get(service));
+  return dependency === undefined
     ? {
         words: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
         why: 'it has just started, and the services that need it should recover soon',
       }
-    : { words: `wait for ${service}`, why: `${after} is back, so ${service} should recover soon` };
+    : { words: `wait for ${service}`, why: `${dependency} is back, so ${service} should recover soon` };
 };
 
-const waitFor = (cluster: Cluster, service: ServiceName, instead: readonly Proposal[]): Proposal => ({
+const waitStep = (cluster: Cluster, service: ServiceName, replaced: readonly Proposal[]): Proposal => ({
   id: `wait ${service}`,
-  cause: instead[0]?.cause ?? '',
+  cause: replaced[0]?.cause ?? '',
   ...waitText(cluster, service),
   lastResort: false,
-  nodes: [...new Set(instead.flatMap((one) => one.nodes))],
+  nodes: [...new Set(replaced.flatMap((proposal) => proposal.nodes))],
   isWait: true,
-  position: earliest(instead.map(({ position }) => position)),
-  brings: [...new Set(instead.flatMap(({ brings }) => brings))],
+  position: earliest(replaced.map(({ position }) => position)),
+  brings: [...new Set(replaced.flatMap(({ brings }) => brings))],
 });
 
-/** The service to wait for instead of trying a last resort: one that is recovering or has just started; usually none. */
-const awaitedBy = (cluster: Cluster, { lastResort, action }: Proposal): ServiceName | undefined => {
+/**
+ * The service to wait for instead of trying a last resort: one that is recovering or has just started; usually none.
+ */
+const serviceToAwait = (cluster: Cluster, { lastResort, action }: Proposal): ServiceName | undefined => {
   if (!lastResort || action?.target.kind !== 'instance') return undefined;
   const { service } = action.target;
   if (recoversAfter(cluster.services.get(service)) !== undefined) return service;
@@ -343,64 +358,70 @@ const awaitedBy = (cluster: Cluster, { lastResort, action }: Proposal): ServiceN
 };
 
 /** Replaces each last resort with a step to wait, where waiting is likely to be enough. */
-const waitingFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
-  const awaited = Map.groupBy(proposals, (one) => awaitedBy(cluster, one));
-  const rest = awaited.get(undefined) ?? [];
-  const waits = [...awaited].flatMap(([service, instead]) =>
-    service ? waitFor(cluster, service, instead) : [],
+const withWaitSteps = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
+  const byAwaitedService = Map.groupBy(proposals, (proposal) => serviceToAwait(cluster, proposal));
+  const unchanged = byAwaitedService.get(undefined) ?? [];
+  const waits = [...byAwaitedService].flatMap(([service, replaced]) =>
+    service ? waitStep(cluster, service, replaced) : [],
   );
-  const waited = new Map(waits.map((wait) => [wait.id, wait]));
-  const merged = rest.map((one) => {
-    const same = waited.get(one.id);
-    return same === undefined ? one : { ...one, brings: [...new Set([...one.brings, ...same.brings])] };
+  const waitsById = new Map(waits.map((wait) => [wait.id, wait]));
+  const merged = unchanged.map((proposal) => {
+    const sameWait = waitsById.get(proposal.id);
+    return sameWait === undefined
+      ? proposal
+      : { ...proposal, brings: [...new Set([...proposal.brings, ...sameWait.brings])] };
   });
-  return [...waits.filter(({ id }) => !rest.some((one) => one.id === id)), ...merged];
+  return [...waits.filter(({ id }) => !unchanged.some((proposal) => proposal.id === id)), ...merged];
 };
 
 /** Returns the reason for each step that must not run in this order, by the id of the step. */
 type Guard = (steps: readonly NextStep[]) => ReadonlyMap<string, string>;
 
 /** Orders the steps. A step that the guard refuses becomes manual, which may change the order, so this repeats. */
-const guarded = (cluster: Cluster, proposals: readonly Proposal[], guard?: Guard): readonly NextStep[] => {
+const orderWithGuard = (
+  cluster: Cluster,
+  proposals: readonly Proposal[],
+  guard?: Guard,
+): readonly NextStep[] => {
   const steps = orderSteps(cluster, proposals);
-  const refused = guard?.(steps);
-  if (refused === undefined || refused.size === 0) return steps;
-  const rest = proposals.map((one): Proposal => {
-    const why = refused.get(one.id);
-    const { action, expectedMs: _, ...withoutAction } = one;
+  const refusals = guard?.(steps);
+  if (refusals === undefined || refusals.size === 0) return steps;
+  const revised = proposals.map((proposal): Proposal => {
+    const why = refusals.get(proposal.id);
+    const { action, expectedMs: _, ...withoutAction } = proposal;
     return why === undefined || action === undefined
-      ? one
+      ? proposal
       : { ...withoutAction, about: action.target, why, isRefused: true };
   });
-  return guarded(cluster, rest, guard);
+  return orderWithGuard(cluster, revised, guard);
 };
 
 /**
- * The steps that would repair the present causes, in the order in which they help most. Empty if there are no causes, or
- * none that can be repaired. Pure: nothing is run. The screen uses `plannedSteps`, which passes the guard.
+ * The steps that would repair the present causes, in the order in which they help most. Empty if there are no causes,
+ * or none that can be repaired. Pure: nothing is run. The screen uses `plannedSteps`, which passes the guard.
  */
 export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] => {
   const causes = cluster.causes.filter(({ inMaintenance }) => !inMaintenance);
   if (causes.length === 0 && cluster.causes.length > 0) return [];
-  const direct = causes.flatMap((cause) => {
-    const rule = detectorOf(cause);
-    const steps = withAdvice(cause, cluster, rule.steps?.(cause, cluster) ?? []);
+  const detectorSteps = causes.flatMap((cause) => {
+    const detector = detectorOf(cause);
+    const steps = withAdvice(cause, cluster, detector.steps?.(cause, cluster) ?? []);
     const suspectsNetwork = suspectsOf(cause, causes).some((suspect) => detectorOf(suspect).isNetworkFault);
     if (!suspectsNetwork) return withUndo(cause, cluster, steps);
     // A restart does not fix the network, and may cost a vote.
-    return rule.isGroupFault ? [] : steps.filter(({ lastResort }) => !lastResort);
+    return detector.isGroupFault ? [] : steps.filter(({ lastResort }) => !lastResort);
   });
-  const reruns = direct.filter(({ action }) => action?.verb === 'rerun');
-  const down = causes.filter((cause) => detectorOf(cause).hasUnitsDown);
+  const reruns = detectorSteps.filter(({ action }) => action?.verb === 'rerun');
+  const causesWithUnitsDown = causes.filter((cause) => detectorOf(cause).hasUnitsDown);
   const starts = cluster.inventory.nodes.flatMap((node) => {
-    const isHere = ({ nodes }: Pick<Finding, 'nodes'>): boolean => nodes.includes(node.name);
-    return startsOn(cluster, node, down.filter(isHere), reruns.filter(isHere));
+    const concernsNode = ({ nodes }: Pick<Finding, 'nodes'>): boolean => nodes.includes(node.name);
+    return startStepsOn(cluster, node, causesWithUnitsDown.filter(concernsNode), reruns.filter(concernsNode));
   });
-  const all = withBootstraps(
+  const proposals = withBootstraps(
     cluster,
-    leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]),
+    leftToManagers(cluster, [...detectorSteps, ...allQuorumWaitSteps(cluster), ...starts]),
   );
-  if (all.length === 0) return [];
-  const ordered = guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard);
+  if (proposals.length === 0) return [];
+  const ordered = orderWithGuard(cluster, withSshFirst(cluster, withWaitSteps(cluster, proposals)), guard);
   return withHeadlineFirst(cluster, withLogFirst(cluster, ordered));
 };

@@ -1,6 +1,8 @@
 /**
- * Puts findings into the one order that the header, the rows, `status`, notifications and the report share. Faults come
- * first, ordered by what they cost users. Everything else follows in the order of its priority. Pure.
+ * Puts findings (detected problems) into the one order that the header, the rows, `status`, notifications and the
+ * report share. Faults come first, ordered by what they cost users. Everything else follows in the order of
+ * `PRIORITIES`, which lists the most urgent first. A finding's `causedBy` are its proven causes, and its `suspects`
+ * the possible ones. Pure.
  */
 
 import type { CapabilityStatus, ClusterHealth } from '../model/cluster.ts';
@@ -13,29 +15,30 @@ import type { ServiceName, Topology } from '../model/topology.ts';
 import { detectorOf } from './detectors/list.ts';
 import { forUsers } from './impact/user-impact.ts';
 
-const indexOf = (priority: Priority): number => PRIORITIES.indexOf(priority);
+const priorityIndex = (priority: Priority): number => PRIORITIES.indexOf(priority);
 
 /** Whether another finding makes the better headline, because it names what is behind this symptom. */
 const yieldsToCause = ({ priority, role, services, causedBy, suspects }: Finding): boolean => {
   const faults = causedBy.filter((cause) => !detectorOf(cause).isQuotation);
   if (role !== 'symptom') return false;
   if (priority === 'no-contact') return faults.length > 0 || suspects !== undefined;
-  const isElsewhere = (cause: Finding): boolean =>
+  const isInsideOtherService = (cause: Finding): boolean =>
     cause.reason?.kind === 'inside' && !cause.services.some((name) => services.includes(name));
   return (
     priority === 'service-down' &&
-    faults.some((cause) => detectorOf(cause).delaysCallers || isElsewhere(cause))
+    faults.some((cause) => detectorOf(cause).delaysCallers || isInsideOtherService(cause))
   );
 };
 
 /** The finding's index in `PRIORITIES`, lowered in rank if it is in maintenance or a cause explains it. */
-const priorityOf = (finding: Finding): number => {
-  if (finding.inMaintenance) return Math.max(indexOf('maintenance'), indexOf(finding.priority));
-  return indexOf(yieldsToCause(finding) ? 'symptom' : finding.priority);
+const effectivePriority = (finding: Finding): number => {
+  if (finding.inMaintenance) return Math.max(priorityIndex('maintenance'), priorityIndex(finding.priority));
+  return priorityIndex(yieldsToCause(finding) ? 'symptom' : finding.priority);
 };
 
 /** True if the finding is about a fault, and not about a start, missing data or a warning. */
-export const isFault = (finding: Finding): boolean => indexOf(finding.priority) <= indexOf('minor');
+export const isFault = (finding: Finding): boolean =>
+  priorityIndex(finding.priority) <= priorityIndex('minor');
 
 /** True if only oneshot jobs and units of the operating system have failed, and no service is affected. */
 export const isPeripheral = (causes: readonly Finding[], topology: Topology): boolean =>
@@ -43,11 +46,13 @@ export const isPeripheral = (causes: readonly Finding[], topology: Topology): bo
   causes.every(
     ({ subjects, explains }) =>
       explains.length === 0 &&
-      subjects.every((one) => one.kind === 'instance' && isSystemOrJob(serviceByName(topology, one.service))),
+      subjects.every(
+        (subject) => subject.kind === 'instance' && isSystemOrJob(serviceByName(topology, subject.service)),
+      ),
   );
 
 /** True if only the job of a timer has failed, and no service is affected. */
-const isLoneJob = ({ subjects, explains }: Finding, cluster: ClusterHealth): boolean =>
+const isIsolatedTimerJob = ({ subjects, explains }: Finding, cluster: ClusterHealth): boolean =>
   explains.length === 0 &&
   subjects.every((subject) =>
     subjectUnit(cluster, subject)?.triggers?.some(({ unit }) => unit.endsWith('.timer')),
@@ -56,12 +61,14 @@ const isLoneJob = ({ subjects, explains }: Finding, cluster: ClusterHealth): boo
 /** These services and all that cannot work without them, directly or through others. */
 const withDependents = (topology: Topology, lost: readonly ServiceName[]): readonly ServiceName[] =>
   closure(lost, (name) =>
-    topology.services.flatMap((one) => (needsOf(topology, one).vital.includes(name) ? one.name : [])),
+    topology.services.flatMap((service) =>
+      needsOf(topology, service).vital.includes(name) ? service.name : [],
+    ),
   );
 
 /**
- * The cost of the causes to users, the most significant number first: the capabilities that they take away, whether a critical
- * service is among the lost ones, and the capabilities that they degrade, hide or put at risk.
+ * The cost of the causes to users, the most significant number first: the capabilities that they take away, whether a
+ * critical service is among the lost ones, and the capabilities that they degrade, hide or put at risk.
  */
 const costOf = (
   causes: readonly Finding[],
@@ -91,27 +98,32 @@ const costOf = (
 /** The numbers by which a finding is sorted; smaller comes first. */
 const sortKey = (
   finding: Finding,
-  urgent: ReadonlySet<FindingId>,
+  urgentIds: ReadonlySet<FindingId>,
   cluster: ClusterHealth,
 ): readonly number[] => {
   const { topology } = cluster;
-  const priority = priorityOf(finding);
-  if (priority > indexOf('minor')) return [priority, indexOf(finding.priority)];
+  const priority = effectivePriority(finding);
+  if (priority > priorityIndex('minor')) return [priority, priorityIndex(finding.priority)];
   const causes = causesOf(finding);
   // If the topology lists no capabilities, users are assumed to depend most on its highest level.
   const levels = causes.map(({ services: [name = ''] }) => serviceByName(topology, name)?.level ?? 0);
+  const isBetweenEpisodes = causes.some((cause) => detectorOf(cause).isBetweenEpisodes);
+  const areOnlyTimerJobs = causes.length > 0 && causes.every((cause) => isIsolatedTimerJob(cause, cluster));
+  const isUrgent = causes.some((cause) => urgentIds.has(cause.id) || detectorOf(cause).delaysCallers);
+  const indexInTopology = topology.services.findIndex(({ name }) => name === finding.services[0]);
   return [
+    // Every fault comes before the other findings, whose keys begin with their priority.
     0,
-    Number(causes.some((cause) => detectorOf(cause).isBetweenEpisodes)),
+    Number(isBetweenEpisodes),
     Number(isPeripheral(causes, topology)),
-    Number(causes.length > 0 && causes.every((cause) => isLoneJob(cause, cluster))),
+    Number(areOnlyTimerJobs),
     // A fault that hides all others comes first, and then one that may lose data for good.
-    Math.min(priority, indexOf('quorum-lost')),
-    -Number(causes.some((cause) => urgent.has(cause.id) || detectorOf(cause).delaysCallers)),
+    Math.min(priority, priorityIndex('quorum-lost')),
+    -Number(isUrgent),
     ...costOf(causes, cluster).map((count) => -count),
     priority,
     topology.capabilities.length > 0 ? 0 : -Math.max(0, ...levels),
-    topology.services.findIndex(({ name }) => name === finding.services[0]),
+    indexInTopology,
   ];
 };
 
@@ -121,7 +133,7 @@ const sortKey = (
  */
 const withLostHostFirst = (ranked: readonly Finding[]): readonly Finding[] => {
   const [first] = ranked;
-  if (first === undefined || indexOf(first.priority) < indexOf('service-down')) return ranked;
+  if (first === undefined || priorityIndex(first.priority) < priorityIndex('service-down')) return ranked;
   const causeIds = causesOf(first).map(({ id }) => id);
   const suspects = ranked.flatMap(({ id, suspects = [] }) => (causeIds.includes(id) ? suspects : []));
   const isSuspectedNode = ({ id, priority }: Finding): boolean =>
@@ -136,12 +148,12 @@ const withLostHostFirst = (ranked: readonly Finding[]): readonly Finding[] => {
 /** The findings, the most important first. Equal ones keep their order. */
 export const rank = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
   // A cause that takes the headline from its symptom must not lose it to an unrelated fault.
-  const urgent = new Set(
+  const urgentIds = new Set(
     findings
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
   return withLostHostFirst(
-    sortByScores(findings, (finding) => sortKey(finding, urgent, cluster).map((part) => -part)),
+    sortByScores(findings, (finding) => sortKey(finding, urgentIds, cluster).map((part) => -part)),
   );
 };

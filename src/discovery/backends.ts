@@ -4,8 +4,9 @@
  */
 
 import { configurationOn } from './configuration.ts';
-import type { DraftService, NodeFindings, placesOf } from './draft.ts';
+import type { DraftService } from './draft.ts';
 import { soleBackendOf } from './listeners.ts';
+import type { NodeFindings, placesOf } from './node-findings.ts';
 
 type NodeAt = ReturnType<typeof placesOf>['nodeAt'];
 
@@ -19,7 +20,7 @@ export type ServedBackend = {
 /** The backends of a service on each of its nodes; empty unless it is a balancer whose configuration was read. */
 export const servedBackends = (
   balancer: DraftService,
-  all: readonly DraftService[],
+  allServices: readonly DraftService[],
   nodes: readonly NodeFindings[],
   nodeAt: NodeAt,
 ): readonly ServedBackend[] =>
@@ -30,9 +31,9 @@ export const servedBackends = (
           backend.servers.some(({ host, port }) =>
             ports
               .get(nodeAt(node, host) ?? '')
-              ?.some((own) => (port ? own === port : listener.ports.includes(own))),
+              ?.some((servicePort) => (port ? servicePort === port : listener.ports.includes(servicePort))),
           );
-        const services = all.filter(servesAny).map(({ name }) => name);
+        const services = allServices.filter(servesAny).map(({ name }) => name);
         const isSole = soleBackendOf(listener) === backend;
         return backend.servers.length > 0 ? { name: backend.name, services, isSole } : [];
       }),

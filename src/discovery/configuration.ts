@@ -5,8 +5,9 @@ import { HOST_NAME } from '../config/topology/names.ts';
 import { isLoaded } from '../model/unit.ts';
 import { readConfiguration } from '../observe/servers/read-configuration.ts';
 import type { NodeShell } from '../observe/systemd/shell.ts';
-import type { DraftService, NodeFindings } from './draft.ts';
+import type { DraftService } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
+import type { NodeFindings } from './node-findings.ts';
 
 /** A name that a client can request, unlike a wildcard, a pattern or an address. It also serves as the id of a check. */
 export const isSiteName = (name: string): boolean =>

@@ -1,4 +1,7 @@
-/** Converts a discovery result to a topology, by loading the same text that `plasmatop discover` writes. */
+/**
+ * Converts the result of service discovery to a topology. It renders the same YAML that `plasmatop discover` writes,
+ * and loads that text, so both always agree. It also isolates nodes whose data would make the topology invalid.
+ */
 
 import type { NodeEntry } from '../config/schema.ts';
 import { type LoadedTopology, loadTopology } from '../config/topology/load.ts';
@@ -7,10 +10,12 @@ import { tryRead } from '../lib/try-read.ts';
 import { type NodeName, UNNAMED } from '../model/inventory.ts';
 import { formatProblems } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
+import { type DiscoveryResult, gapsIn, modelNode, nodeEntries } from './discovery-result.ts';
 import { doorsOf } from './doors.ts';
-import type { NodeFindings } from './draft.ts';
+import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isNotable, mayBeStep } from './intent.ts';
-import { type DiscoveryResult, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
+import type { NodeFindings } from './node-findings.ts';
+import { topologyText } from './write-files.ts';
 
 export type Discovered = { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
 
@@ -34,77 +39,90 @@ export const isAsking = ({ draft, checks }: DiscoveryResult): boolean =>
   draft.services.some((service) => modelNode(service) !== undefined && !checks.has(service.name));
 
 /** The size of the LRU cache of loaded topologies. Most rounds of discovery produce the same text as the one before. */
-const TEXTS_KEPT = 4;
-const loadedTexts = new Map<string, LoadedTopology>();
+const CACHE_SIZE = 4;
+const topologyCache = new Map<string, LoadedTopology>();
 
-const loadText = (text: string): LoadedTopology => {
-  const loaded = loadedTexts.get(text) ?? loadTopology({ text });
-  loadedTexts.delete(text);
-  loadedTexts.set(text, loaded);
-  for (const [old] of loadedTexts) if (loadedTexts.size > TEXTS_KEPT) loadedTexts.delete(old);
+const loadTopologyCached = (text: string): LoadedTopology => {
+  const loaded = topologyCache.get(text) ?? loadTopology({ text });
+  topologyCache.delete(text);
+  topologyCache.set(text, loaded);
+  for (const [oldestText] of topologyCache)
+    if (topologyCache.size > CACHE_SIZE) topologyCache.delete(oldestText);
   return loaded;
 };
 
 /** Throws if the result gives no valid topology, which is a bug in plasmatop. */
-export const describe = (found: DiscoveryResult): Discovered => {
-  const { services, steps = [], minor = [] } = found.draft;
-  // A failed step may be all that a new host has. A topology needs some service, if only one of the operating system.
-  if (services.length === 0 && (steps.length === 0 || minor.length === 0))
-    return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
-  const loaded = loadText(topologyText(found, UNNAMED));
+export const describe = (discovery: DiscoveryResult): Discovered => {
+  const { services, steps = [], minor = [] } = discovery.draft;
+  // A new host may have only a failed boot step. A topology must list a service, but a minor unit such as sshd will do.
+  const hasContent = services.length > 0 || (steps.length > 0 && minor.length > 0);
+  if (!hasContent)
+    return { ...NOTHING_YET, nodes: nodeEntries({ ...discovery, draft: { ...discovery.draft, minor: [] } }) };
+  const loaded = loadTopologyCached(topologyText(discovery, UNNAMED));
   if (!loaded.ok)
     throw new Error(`the services that were found cannot be described:\n${formatProblems(loaded.problems)}`);
-  const [missing] = gapsIn(found);
-  const doors = doorsOf(found);
+  const [firstGap] = gapsIn(discovery);
+  const doors = doorsOf(discovery);
   return {
     topology: {
       ...loaded.topology,
       isFound: true,
       ...(doors.length > 0 && { doors }),
-      ...(isAsking(found) && { isAsking: true }),
-      ...(found.silent.length > 0 && { unreadNodes: found.silent.map(({ name }) => name) }),
-      ...(missing !== undefined && { missing }),
+      ...(isAsking(discovery) && { isAsking: true }),
+      ...(discovery.silent.length > 0 && { unreadNodes: discovery.silent.map(({ name }) => name) }),
+      ...(firstGap !== undefined && { missing: firstGap }),
     },
-    nodes: nodeEntries(found),
+    nodes: nodeEntries(discovery),
   };
 };
 
 /** The limit for one node. Each service is compared with all others, so the cost is quadratic. */
 const SERVICES_MAX = 1000;
 
+const mayBeWatched = (unit: FoundUnit): boolean => isCandidate(unit) || isNotable(unit) || mayBeStep(unit);
+
 /**
- * Returns the result of `conclude`. Nodes that make it throw, or lead to an invalid topology, are left out and
- * named among the gaps. Throws if no single node is at fault.
+ * Calls `buildResult` with as many nodes as possible, so that one node with bad data cannot break discovery. A node
+ * that makes it throw, or leads to an invalid topology, is left out and reported in `draft.gaps`, the list of what
+ * could not be discovered. Throws if no single node is at fault.
  */
 export const withoutOddNodes = (
   nodes: readonly NodeFindings[],
-  conclude: (nodes: readonly NodeFindings[]) => DiscoveryResult,
+  buildResult: (nodes: readonly NodeFindings[]) => DiscoveryResult,
 ): DiscoveryResult => {
-  const excluded = new Map<NodeName, string>();
+  const exclusionReasons = new Map<NodeName, string>();
   for (const { node, units } of nodes)
-    if (units.filter((unit) => isCandidate(unit) || isNotable(unit) || mayBeStep(unit)).length > SERVICES_MAX)
-      excluded.set(node, `it has more than ${SERVICES_MAX}`);
-  const attempt = (some: readonly NodeFindings[]) =>
+    if (units.filter(mayBeWatched).length > SERVICES_MAX)
+      exclusionReasons.set(node, `it has more than ${SERVICES_MAX}`);
+  const tryBuild = (subset: readonly NodeFindings[]) =>
     tryRead(() => {
-      const found = conclude(some);
-      describe(found);
-      return found;
+      const discovery = buildResult(subset);
+      describe(discovery);
+      return discovery;
     });
-  const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !excluded.has(node));
-  const withGaps = ({ draft, ...found }: DiscoveryResult): DiscoveryResult => {
-    const gaps = [...excluded].map(([node, why]) => `the services of ${node}: ${why}`);
-    return { ...found, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
+  const remainingNodes = (): readonly NodeFindings[] =>
+    nodes.filter(({ node }) => !exclusionReasons.has(node));
+  const withExclusionNotes = ({ draft, ...discovery }: DiscoveryResult): DiscoveryResult => {
+    const gaps = [...exclusionReasons].map(([node, reason]) => `the services of ${node}: ${reason}`);
+    return { ...discovery, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
   };
-  const all = attempt(rest());
-  if (all.ok) return withGaps(all.value);
-  for (const one of rest()) {
-    const alone = attempt([one]);
-    if (!alone.ok) excluded.set(one.node, unreadText(alone.why));
+
+  const firstAttempt = tryBuild(remainingNodes());
+  if (firstAttempt.ok) return withExclusionNotes(firstAttempt.value);
+
+  // First exclude the nodes that fail on their own.
+  for (const findings of remainingNodes()) {
+    const singleNodeAttempt = tryBuild([findings]);
+    if (!singleNodeAttempt.ok) exclusionReasons.set(findings.node, unreadText(singleNodeAttempt.why));
   }
-  const together = attempt(rest());
-  if (together.ok) return withGaps(together.value);
-  const culprit = rest().findLast((one) => attempt(rest().filter((other) => other !== one)).ok);
-  if (culprit === undefined) throw new Error(together.why);
-  excluded.set(culprit.node, unreadText(together.why));
-  return withGaps(conclude(rest()));
+  const secondAttempt = tryBuild(remainingNodes());
+  if (secondAttempt.ok) return withExclusionNotes(secondAttempt.value);
+
+  // The remaining nodes conflict with each other, so find one whose removal resolves that.
+  const culprit = remainingNodes().findLast(
+    (findings) => tryBuild(remainingNodes().filter((other) => other !== findings)).ok,
+  );
+  if (culprit === undefined) throw new Error(secondAttempt.why);
+  exclusionReasons.set(culprit.node, unreadText(secondAttempt.why));
+  return withExclusionNotes(buildResult(remainingNodes()));
 };

@@ -1,4 +1,8 @@
-/** Finds the ports that the checks of the services do not cover, and keeps them, so that their loss is noticed. */
+/**
+ * Finds the entry points of a cluster: listening ports that the checks of its services do not cover. Each gets a check,
+ * and is remembered between runs so that its loss is noticed. The `sort` of a port is `moving` on a floating address,
+ * `own` if it belongs to a watched service, and otherwise `stray`.
+ */
 
 import { baseName } from '../config/topology/known.ts';
 import { checkSchema } from '../config/topology/schema.ts';
@@ -9,79 +13,115 @@ import { MANAGERS } from '../model/managers.ts';
 import { isUserUnit, systemdName } from '../model/topology/service-units.ts';
 import { DOOR_SCHEDULE, type Door } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import {
-  FIRST_CHANGING_PORT,
-  isBadRequest,
-  lastingPorts,
-  MARIADB_PORT,
-  NO_WEB_PORTS,
-} from './choose-checks.ts';
-import { type DraftService, isAnyAddress, isLoopback, placesOf } from './draft.ts';
+import { checksUsedOn, type DiscoveryResult, portsInstead } from './discovery-result.ts';
+import type { DraftService } from './draft.ts';
+import type { Listener } from './node-answers.ts';
 import { type Ends, openPort, type SeenPort } from './node-answers.ts';
-import { checksUsedOn, type DiscoveryResult, portsInstead } from './write-files.ts';
+import { isAnyAddress, isLoopback, placesOf } from './node-findings.ts';
+import { isBadRequest } from './port-probing.ts';
+import { FIRST_CHANGING_PORT, lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './port-rules.ts';
 
 export const portKey = ({ sort, node, host, port }: SeenPort): string =>
   `${sort === 'moving' ? host : node} ${port}`;
 
+/** The units of cluster managers, such as Pacemaker, which move addresses between nodes. */
 const MANAGER_UNITS = Object.values(MANAGERS).flatMap(({ units }) => units);
 /** The limit for one node, which may list thousands of ports. */
 const PORTS_MAX = 256;
 
-/** `tries` lists the kinds of check to try. It includes `http` only if the port may speak HTTP. */
-type Candidate = SeenPort & { readonly tries: readonly ('http' | 'tcp')[] };
+/** A port that has not been probed yet. `isCalled` means that it has, or probably has, clients. */
+type Candidate = SeenPort & { readonly kindsToTry: readonly ('http' | 'tcp')[] };
 
 const serviceAt = ({ draft }: DiscoveryResult, node: string, unit: string) =>
   draft.services.find((one) => one.unit.unit === unit && one.ports.has(node));
 
-const checksAt = ({ checks }: DiscoveryResult, service: DraftService, node: string, port: number) =>
+const checkKindsAt = ({ checks }: DiscoveryResult, service: DraftService, node: string, port: number) =>
   checksUsedOn(checks, service, node).flatMap((check) =>
     (portsInstead(service, node, checks)?.get(check.port) ?? check.port) === port ? check.kind : [],
   );
 
-/** Lists the listening ports that may need a door. Pure. */
-export const portsIn = (found: DiscoveryResult): readonly Candidate[] => {
-  const { nodeAt } = placesOf(found.nodes);
-  return found.nodes.flatMap(({ node, address, units, sockets }) => {
+type NodeContext = {
+  readonly node: string;
+  readonly address: string;
+  /** The node's open and recently closed connections, except those of consoles. */
+  readonly connections: readonly Ends[];
+  readonly floatingAddresses: readonly string[];
+  /** Whether the peer of a connection is outside the cluster. */
+  readonly isExternal: (ends: Ends) => boolean;
+};
+
+const maySpeakHttp = (
+  port: number,
+  service: DraftService | undefined,
+  hasExternalClients: () => boolean,
+): boolean => {
+  if (NO_WEB_PORTS.has(port)) return false;
+  if (service === undefined) return true;
+  if (!service.known) return hasExternalClients();
+  return service.known.checks.some((check) => isFrontPage(checkSchema.parse(check)));
+};
+
+/** Returns one candidate for each floating address that the listener serves, or else at most one for its node. */
+const candidatesFor = (
+  discovery: DiscoveryResult,
+  { node, address, connections, floatingAddresses, isExternal }: NodeContext,
+  { unit, port, host: boundHost }: Listener,
+  service: DraftService | undefined,
+): Candidate[] => {
+  const clients = connections.filter(({ local }) => local.port === port);
+  const httpKinds = maySpeakHttp(port, service, () => clients.some(isExternal)) ? (['http'] as const) : [];
+  const isPublicWebPort = isAnyAddress(boundHost) && (port === 80 || port === 443);
+  const floatingHosts = floatingAddresses.filter(
+    (host) => isPublicWebPort || boundHost === host || clients.some(({ local }) => local.host === host),
+  );
+  const isCalled = isPublicWebPort || service?.known?.balances || clients.length + floatingHosts.length > 0;
+  const candidate = { node, unit, port, isCalled, kindsToTry: [...httpKinds, 'tcp'] as const };
+  if (floatingHosts.length > 0) return floatingHosts.map((host) => ({ ...candidate, host, sort: 'moving' }));
+
+  const host = isAnyAddress(boundHost) ? address : boundHost;
+  if (!service) return isCalled || !isLoopback(host) ? [{ ...candidate, host, sort: 'stray' }] : [];
+  if (!lastingPorts(service.ports, node).includes(port)) return [];
+  const hasHealthCheck = checkKindsAt(discovery, service, node, port).some((kind) => kind !== 'tcp');
+  return [
+    { ...candidate, host, sort: 'own', kindsToTry: hasHealthCheck || isLoopback(host) ? [] : httpKinds },
+  ];
+};
+
+/** Lists the listening ports that may be entry points. Pure. */
+export const portsIn = (discovery: DiscoveryResult): readonly Candidate[] => {
+  const { nodeAt } = placesOf(discovery.nodes);
+  return discovery.nodes.flatMap(({ node, address, units, sockets }) => {
     const { listeners = [], connections = [], closed = [], addedAddresses = [] } = sockets ?? {};
-    const isOutside = ({ peer }: Ends): boolean => nodeAt(node, peer.host) === undefined;
+    const isExternal = ({ peer }: Ends): boolean => nodeAt(node, peer.host) === undefined;
     // Connections from a host that also has an ssh session may be the checks of a console, so they are ignored.
-    const logins = connections.filter((one) => one.local.port === SSH_PORT && isOutside(one));
-    const consoles = new Set(logins.map(({ peer }) => peer.host));
-    const calls = [...connections, ...closed].filter(({ peer }) => !consoles.has(peer.host));
-    const movable = units.some(({ unit }) => MANAGER_UNITS.includes(unit)) ? addedAddresses : [];
-    return listeners.slice(0, PORTS_MAX).flatMap(({ unit, protocol, port, host: bound }): Candidate[] => {
+    const logins = connections.filter((ends) => ends.local.port === SSH_PORT && isExternal(ends));
+    const consoleHosts = new Set(logins.map(({ peer }) => peer.host));
+    const context: NodeContext = {
+      node,
+      address,
+      connections: [...connections, ...closed].filter(({ peer }) => !consoleHosts.has(peer.host)),
+      floatingAddresses: units.some(({ unit }) => MANAGER_UNITS.includes(unit)) ? addedAddresses : [],
+      isExternal,
+    };
+    return listeners.slice(0, PORTS_MAX).flatMap((listener) => {
+      const { unit, protocol, port } = listener;
       if (protocol !== 'tcp' || port >= FIRST_CHANGING_PORT || port === MARIADB_PORT) return [];
-      const service = MANAGER_UNITS.includes(unit) ? undefined : serviceAt(found, node, unit);
-      if (!service && !MANAGER_UNITS.includes(unit) && !isUserUnit(unit)) return [];
-      const here = calls.filter(({ local }) => local.port === port);
-      const isProxy = service?.known?.checks.some((check) => isFrontPage(checkSchema.parse(check)));
-      const mayBeWeb = !service || isProxy || (!service.known && here.some(isOutside));
-      const page = mayBeWeb && !NO_WEB_PORTS.has(port) ? (['http'] as const) : [];
-      const isFront = isAnyAddress(bound) && (port === 80 || port === 443);
-      const moving = movable.filter(
-        (host) => isFront || bound === host || here.some(({ local }) => local.host === host),
-      );
-      const isCalled = isFront || service?.known?.balances || here.length + moving.length > 0;
-      const seen = { node, unit, port, isCalled, tries: [...page, 'tcp'] as const };
-      if (moving.length > 0) return moving.map((host) => ({ ...seen, host, sort: 'moving' }));
-      const host = isAnyAddress(bound) ? address : bound;
-      if (!service) return isCalled || !isLoopback(host) ? [{ ...seen, host, sort: 'stray' }] : [];
-      if (!lastingPorts(service.ports, node).includes(port)) return [];
-      const isAsked = checksAt(found, service, node, port).some((kind) => kind !== 'tcp');
-      return [{ ...seen, host, sort: 'own', tries: isAsked || isLoopback(host) ? [] : page }];
+      if (MANAGER_UNITS.includes(unit)) return candidatesFor(discovery, context, listener, undefined);
+      const service = serviceAt(discovery, node, unit);
+      return service || isUserUnit(unit) ? candidatesFor(discovery, context, listener, service) : [];
     });
   });
 };
 
-const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Door => {
-  const { kind, isFromNode } = asked ?? { kind: 'tcp', isFromNode: isLoopback(host) };
+const entryPointFor = ({ node, unit, host, port, sort, isCalled, asked: workingCheck }: SeenPort): Door => {
+  const { kind, isFromNode } = workingCheck ?? { kind: 'tcp', isFromNode: isLoopback(host) };
   const owner = `${MANAGER_UNITS.includes(unit) ? 'run by' : 'of'} ${baseName(systemdName(unit))}`;
   const id = hostPort(host, port);
-  const asks = kind === 'tcp' ? { kind } : { kind, path: '/', status: BELOW_500, fields: [] };
+  const request = kind === 'tcp' ? { kind } : { kind, path: '/', status: BELOW_500, fields: [] };
   return {
     title: `${sort === 'moving' ? id : `port ${port}`} ${owner}`,
     // `fall` is high because moving an address to another node takes some seconds.
-    check: { ...DOOR_SCHEDULE, ...asks, id, host, port, fall: 4 },
+    check: { ...DOOR_SCHEDULE, ...request, id, host, port, fall: 4 },
     holder: { node, moves: sort === 'moving' },
     ...(sort !== 'own' && isUserUnit(unit) && { userUnit: unit }),
     ...(isFromNode && { from: node }),
@@ -90,55 +130,74 @@ const doorOf = ({ node, unit, host, port, sort, isCalled, asked }: SeenPort): Do
 };
 
 /** Probes a port and sets `asked` to the first kind and route of check that works. Without one, `asked` is absent. */
-export const tryPort = async ({ tries, ...port }: Candidate, prober: Prober, signal: AbortSignal) => {
+export const tryPort = async ({ kindsToTry, ...port }: Candidate, prober: Prober, signal: AbortSignal) => {
   for (const isFromNode of isLoopback(port.host) ? [true] : [false, true])
-    for (const kind of tries) {
-      const tried: SeenPort = { ...port, asked: { kind, isFromNode } };
-      const result = await prober.probe(doorTarget(doorOf(tried)), signal);
+    for (const kind of kindsToTry) {
+      const probedPort: SeenPort = { ...port, asked: { kind, isFromNode } };
+      const result = await prober.probe(doorTarget(entryPointFor(probedPort)), signal);
       const { phases, answer } = result;
       // The console may have been opened during the outage.
       const isOutage = port.isCalled && answer?.kind === 'http' && [502, 503, 504].includes(answer.status);
-      if ((result.ok && !isBadRequest(result)) || isOutage) return tried;
-      if (phases.connectMs !== undefined && kind === tries.at(-1)) return port;
+      if ((result.ok && !isBadRequest(result)) || isOutage) return probedPort;
+      // This route reaches the port, so another route would not help.
+      if (phases.connectMs !== undefined && kind === kindsToTry.at(-1)) return port;
     }
   return port;
 };
 
+/** Whether the node's last poll lists this unit state or open port; undefined if the node was not polled. */
 const isListed = ({ nodes }: DiscoveryResult, node: string, entry: string): boolean | undefined =>
   nodes.find((one) => one.node === node)?.running?.has(entry);
 
-/** The doors for the ports that were seen. Pure. */
-export const doorsOf = (found: DiscoveryResult): readonly Door[] => {
-  const { ports = [] } = found;
-  const isOpen = ({ node, port }: SeenPort) => isListed(found, node, openPort(port));
-  return ports.flatMap((seen): Door | readonly [] => {
-    const { node, unit, port, sort, asked } = seen;
-    if (sort !== 'own') return asked && (sort === 'moving' || isOpen(seen) !== undefined) ? doorOf(seen) : [];
-    const service = serviceAt(found, node, unit);
+/** Returns an entry point for each port that passed a probe, or that has closed while its service still runs. Pure. */
+export const doorsOf = (discovery: DiscoveryResult): readonly Door[] => {
+  const { ports = [] } = discovery;
+  const isOpen = ({ node, port }: SeenPort) => isListed(discovery, node, openPort(port));
+  return ports.flatMap((seenPort): Door | readonly [] => {
+    const { node, unit, port, sort, asked: workingCheck } = seenPort;
+    if (sort !== 'own') {
+      const isWatched = sort === 'moving' || isOpen(seenPort) !== undefined;
+      return workingCheck && isWatched ? entryPointFor(seenPort) : [];
+    }
+    const service = serviceAt(discovery, node, unit);
     if (service === undefined) return [];
-    const door = { ...doorOf(seen), holder: { node, service: service.name } };
-    const isClosed = !isOpen(seen) && isListed(found, node, `${unit} active`);
-    if (!isClosed || checksAt(found, service, node, port).length > 0) return asked ? door : [];
+    const entryPoint = { ...entryPointFor(seenPort), holder: { node, service: service.name } };
+    const isClosed = !isOpen(seenPort) && isListed(discovery, node, `${unit} active`);
+    if (!isClosed || checkKindsAt(discovery, service, node, port).length > 0)
+      return workingCheck ? entryPoint : [];
     const isOpenElsewhere = ports.some((one) => one.unit === unit && one.port === port && isOpen(one));
-    // The door gets a distinct title, so that a peer whose port works does not hide it.
-    return isOpenElsewhere ? { ...door, title: `the ${door.title}`, isMinor: true } : door;
+    // The entry point gets a distinct title, so that a peer whose port works does not hide it.
+    return isOpenElsewhere ? { ...entryPoint, title: `the ${entryPoint.title}`, isMinor: true } : entryPoint;
   });
 };
 
 /** A port that has been closed for this long is assumed to be closed on purpose, and is forgotten. */
-const MISSED_MS = 24 * 3_600_000;
+const FORGET_AFTER_MS = 24 * 3_600_000;
 
 /** Merges the ports of this run with those of earlier runs. A port that once served HTTP keeps its HTTP check. Pure. */
-export const withEarlierPorts = (found: DiscoveryResult, earlier: readonly SeenPort[], nowMs: number) => {
-  const all = new Map<string, SeenPort>(earlier.map((one) => [portKey(one), { missedMs: nowMs, ...one }]));
-  for (const one of found.ports ?? []) {
-    const siblings = earlier.filter(({ node, unit }) => node === one.node && unit === one.unit);
+export const withEarlierPorts = (
+  discovery: DiscoveryResult,
+  savedPorts: readonly SeenPort[],
+  nowMs: number,
+) => {
+  const portsByKey = new Map<string, SeenPort>(
+    savedPorts.map((seenPort) => [portKey(seenPort), { missedMs: nowMs, ...seenPort }]),
+  );
+  for (const seenPort of discovery.ports ?? []) {
+    const siblings = savedPorts.filter(({ node, unit }) => node === seenPort.node && unit === seenPort.unit);
     // A port that appears while another is missing may be a typo in a configuration, and disappear with the fix.
-    const isStandIn = [one, ...siblings].some(({ node, port }) => !isListed(found, node, openPort(port)));
-    if (siblings.length > 0 && isStandIn && !all.has(portKey(one))) continue;
-    const { asked, isCalled = false } = all.get(portKey(one)) ?? {};
-    const kept = asked?.kind === 'http' && one.asked?.kind !== 'http' && { asked };
-    all.set(portKey(one), { ...one, ...kept, isCalled: isCalled || one.isCalled });
+    const mayBeTemporary = [seenPort, ...siblings].some(
+      ({ node, port }) => !isListed(discovery, node, openPort(port)),
+    );
+    if (siblings.length > 0 && mayBeTemporary && !portsByKey.has(portKey(seenPort))) continue;
+    const { asked: workingCheck, isCalled = false } = portsByKey.get(portKey(seenPort)) ?? {};
+    const savedHttpCheck = workingCheck?.kind === 'http' &&
+      seenPort.asked?.kind !== 'http' && { asked: workingCheck };
+    portsByKey.set(portKey(seenPort), {
+      ...seenPort,
+      ...savedHttpCheck,
+      isCalled: isCalled || seenPort.isCalled,
+    });
   }
-  return [...all.values()].filter(({ missedMs = nowMs }) => nowMs - missedMs < MISSED_MS);
+  return [...portsByKey.values()].filter(({ missedMs = nowMs }) => nowMs - missedMs < FORGET_AFTER_MS);
 };

@@ -1,4 +1,4 @@
-/** Defines what discovery knows about one unit of a node. `node-answers.ts` reads it from `systemctl show`. */
+/** Defines what discovery knows about one unit of a node. The values come from `systemctl show`. */
 
 import type { ManagerName } from '../model/observation.ts';
 import type { ServerConfiguration, SiteConfiguration } from '../observe/servers/types.ts';
@@ -42,7 +42,7 @@ export type FoundUnit = {
   readonly wasRequested?: true;
   /** The unit has `ExecStop=`, or is active and has processes. */
   readonly hasSomethingToStop?: true;
-  /** The source from which a generator made that file: the description of a container, a script of `/etc/init.d`. */
+  /** The source from which a generator made the unit file: the description of a container, a script of `/etc/init.d`. */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
   readonly program: string;

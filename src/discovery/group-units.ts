@@ -1,4 +1,7 @@
-/** Gives each group of members its own unit name, so that ports and dependencies are found per group. Pure. */
+/**
+ * One unit may run in several separate groups, such as two etcd clusters. This file gives each group an artificial unit
+ * name, so that discovery treats it as a service with its own ports and dependencies. Pure.
+ */
 
 import type { NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
@@ -24,11 +27,14 @@ type Findings = { readonly units: readonly FoundUnit[]; readonly sockets?: Found
 
 /** Renames the units in a node's findings. If several get the same name, a running one is kept. */
 export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
-  const rename = <U extends { readonly unit: UnitName }>(one: U): U => ({ ...one, unit: nameOf(one.unit) });
+  const rename = <U extends { readonly unit: UnitName }>(item: U): U => ({
+    ...item,
+    unit: nameOf(item.unit),
+  });
   const { units, sockets } = findings;
   // In a map, the last one with a name counts.
-  const ordered = units.toReversed().toSorted((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
-  const byName = new Map(ordered.map((unit) => [nameOf(unit.unit), rename(unit)]));
+  const runningLast = units.toReversed().toSorted((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
+  const byName = new Map(runningLast.map((unit) => [nameOf(unit.unit), rename(unit)]));
   const names = new Set(units.map(({ unit }) => nameOf(unit)));
   return {
     ...findings,
@@ -57,11 +63,11 @@ export const withoutGroup = (unit: UnitName): UnitName => unit.replace(/@?=.{0,3
 export const groupUnits = (groups: Groups, hasName: (unit: UnitName) => boolean) => {
   const labels = new Map<UnitName, string>();
   const names = new Map<string, UnitName>();
-  for (const [unit, all] of groups) {
-    if (!hasGroups(all)) continue;
-    all.forEach((group, index) => {
-      const own = unitOfGroup(unit, group);
-      const name = index === 0 && hasName(unit) && !hasName(own) ? unit : own;
+  for (const [unit, unitGroups] of groups) {
+    if (!hasGroups(unitGroups)) continue;
+    unitGroups.forEach((group, index) => {
+      const groupUnit = unitOfGroup(unit, group);
+      const name = index === 0 && hasName(unit) && !hasName(groupUnit) ? unit : groupUnit;
       labels.set(name, group.label);
       for (const node of group.nodes) names.set(`${node} ${unit}`, name);
     });

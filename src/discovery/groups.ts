@@ -6,7 +6,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { type AskedNode, type ChosenCheck, targetOf, WAYS } from './choose-checks.ts';
+import { type AskedNode, type ChosenCheck, targetOf, WAYS } from './chosen-check.ts';
 import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 
@@ -19,12 +19,12 @@ export type GroupAnswer = { readonly name?: string; readonly ids: readonly strin
 /** By unit, the members that have answered, in the order of their first answers. */
 export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, GroupAnswer>>;
 
-const LABEL_CHARS = 40;
+const MAX_LABEL_LENGTH = 40;
 
 /** Asks a member for its group; undefined without an answer. `portOf` maps a check's port to that on this node. */
 export const askGroup = async (
   { name: service, known }: Pick<DraftService, 'name' | 'known'>,
-  chosen: readonly ChosenCheck[],
+  choices: readonly ChosenCheck[],
   member: AskedNode,
   portOf: (port: number) => number,
   prober: Prober,
@@ -32,43 +32,50 @@ export const askGroup = async (
 ): Promise<GroupAnswer | undefined> => {
   const groupQuery = known?.group;
   if (groupQuery === undefined) return undefined;
-  const ask = (check: WrittenCheck) => prober.probe(targetOf(service, member, check), signal);
+  const probe = (check: WrittenCheck) => prober.probe(targetOf(service, member, check), signal);
   if ('check' in groupQuery) {
-    const check = chosen.find((one) => one.check.id === groupQuery.check && !one.isOff)?.check;
+    const check = choices.find((one) => one.check.id === groupQuery.check && !one.isOff)?.check;
     if (check === undefined || !('fields' in check)) return undefined;
     const fields = [{ name: groupQuery.field, role: 'info' as const }];
-    const { answer } = await ask({ ...check, port: portOf(check.port), fields });
+    const { answer } = await probe({ ...check, port: portOf(check.port), fields });
     const name = valuesOf(answer)?.[groupQuery.field];
     return typeof name === 'string' && name !== '' ? { name, ids: [name] } : undefined;
   }
   const { port, path } = groupQuery;
-  const id = new RegExp(groupQuery.member, 'gu');
-  for (const way of WAYS) {
+  const idPattern = new RegExp(groupQuery.member, 'gu');
+  for (const route of WAYS) {
     for (const kind of ['http', 'https'] as const) {
-      const { answer } = await ask({ id: 'members', kind, port, path, ...way });
-      const ids = answer?.kind === 'http' ? [...answer.body.matchAll(id)].map(([text]) => text) : [];
+      const { answer } = await probe({ id: 'members', kind, port, path, ...route });
+      const ids = answer?.kind === 'http' ? [...answer.body.matchAll(idPattern)].map(([text]) => text) : [];
       if (ids.length > 0) return { ids };
     }
   }
   return undefined;
 };
 
-type Gathered = { readonly nodes: NodeName[]; readonly ids: Set<string>; readonly name: string | undefined };
+type MemberGroup = {
+  readonly nodes: NodeName[];
+  readonly ids: Set<string>;
+  readonly name: string | undefined;
+};
 
 /** Groups the members that share an id. The groups are in the order of their first answers. */
-const groupsAmong = (answers: ReadonlyMap<NodeName, GroupAnswer>): readonly Gathered[] => {
-  let groups: readonly Gathered[] = [];
-  for (const [node, { ids, name }] of answers) {
-    const own = groups.filter((group) => ids.some((id) => group.ids.has(id)));
-    const joined: Gathered = {
-      nodes: [...own.flatMap(({ nodes }) => nodes), node],
-      ids: new Set([...own.flatMap((group) => [...group.ids]), ...ids]),
-      name: own[0]?.name ?? name,
+const groupsAmong = (reports: ReadonlyMap<NodeName, GroupAnswer>): readonly MemberGroup[] => {
+  let groups: readonly MemberGroup[] = [];
+  for (const [node, { ids, name }] of reports) {
+    const matchingGroups = groups.filter((group) => ids.some((idPattern) => group.ids.has(idPattern)));
+    const mergedGroup: MemberGroup = {
+      nodes: [...matchingGroups.flatMap(({ nodes }) => nodes), node],
+      ids: new Set([...matchingGroups.flatMap((group) => [...group.ids]), ...ids]),
+      name: matchingGroups[0]?.name ?? name,
     };
-    const kept = groups.flatMap((group) =>
-      group === own[0] ? [joined] : own.includes(group) ? [] : [group],
-    );
-    groups = own.length === 0 ? [...groups, joined] : kept;
+    // The merged group takes the place of the first group that it contains.
+    const [firstMatch, ...otherMatches] = matchingGroups;
+    if (firstMatch === undefined) groups = [...groups, mergedGroup];
+    else
+      groups = groups
+        .filter((group) => !otherMatches.includes(group))
+        .map((group) => (group === firstMatch ? mergedGroup : group));
   }
   return groups;
 };
@@ -81,14 +88,19 @@ const commonPrefix = ([first = '', ...others]: readonly NodeName[]): string => {
 };
 
 /** Labels each group with its name, or else with the common prefix of its nodes' names, or else with a number. */
-const labelled = (groups: readonly Gathered[]): readonly Group[] => {
-  const stems = groups.map(({ nodes }) => commonPrefix(nodes));
-  const areUnique = stems.every(
-    (stem, index) => stem !== '' && stems.every((other, at) => at === index || !other.startsWith(stem)),
+const labelGroups = (groups: readonly MemberGroup[]): readonly Group[] => {
+  const prefixes = groups.map(({ nodes }) => commonPrefix(nodes));
+  const areUnique = prefixes.every(
+    (prefix, index) =>
+      prefix !== '' &&
+      prefixes.every((other, otherIndex) => otherIndex === index || !other.startsWith(prefix)),
   );
   return groups.map(({ name, nodes }, index) => ({
     key: nodes[0] ?? '',
-    label: sanitiseLine(name ?? (areUnique ? stems[index] : undefined) ?? String(index + 1), LABEL_CHARS),
+    label: sanitiseLine(
+      name ?? (areUnique ? prefixes[index] : undefined) ?? String(index + 1),
+      MAX_LABEL_LENGTH,
+    ),
     nodes,
   }));
 };
@@ -96,19 +108,23 @@ const labelled = (groups: readonly Gathered[]): readonly Group[] => {
 /** Members that name the same group belong together, also while they hang or are cut off and have no connections. */
 export const withMemberships = (draft: Draft, memberships: Memberships): Draft => ({
   ...draft,
-  services: draft.services.map((service) => {
-    const answers = [...(memberships.get(service.unit.unit) ?? [])].filter(([node]) =>
+  services: draft.services.map((service): DraftService => {
+    const reports = [...(memberships.get(service.unit.unit) ?? [])].filter(([node]) =>
       service.ports.has(node),
     );
-    const isOne = groupsAmong(new Map(answers)).some(({ nodes, ids }) => nodes.length > 1 || ids.size > 1);
-    const withMembers =
-      answers.length === 0 ? service : { ...service, answering: answers.map(([node]) => node) };
-    return isOne ? { ...withMembers, isApart: false } : withMembers;
+    const formsGroup = groupsAmong(new Map(reports)).some(
+      ({ nodes, ids }) => nodes.length > 1 || ids.size > 1,
+    );
+    const withMembers: DraftService =
+      reports.length === 0 ? service : { ...service, answering: reports.map(([node]) => node) };
+    return formsGroup ? { ...withMembers, isApart: false } : withMembers;
   }),
 });
 
 /** The units whose members belong to several groups. */
 export const groupsIn = (memberships: Memberships): Groups => {
-  const all = [...memberships].map(([unit, answers]) => [unit, labelled(groupsAmong(answers))] as const);
-  return new Map(all.filter(([, groups]) => groups.length > 1));
+  const groupsByUnit = [...memberships].map(
+    ([unit, reports]) => [unit, labelGroups(groupsAmong(reports))] as const,
+  );
+  return new Map(groupsByUnit.filter(([, groups]) => groups.length > 1));
 };

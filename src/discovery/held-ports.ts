@@ -10,7 +10,7 @@ import { probeFailure } from '../observe/checks/failure.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { Lines } from '../observe/systemd/parts.ts';
 import { queueContentOf, waitingProbesOf } from '../observe/systemd/unused-ports.ts';
-import type { ChosenCheck } from './choose-checks.ts';
+import type { ChosenCheck } from './chosen-check.ts';
 
 /** A program gets about two seconds to accept the connection. */
 const SAMPLES = 5;
@@ -19,7 +19,7 @@ const RESAMPLE_MS = 500;
 /** Runs `ABANDONED_COMMAND` on a node; resolves with undefined if that fails. */
 type ListQueues = (node: NodeName) => Promise<Lines | undefined>;
 
-const HELD: ProbeResult = {
+const HELD_PORT_RESULT: ProbeResult = {
   ok: false,
   atMs: 0,
   phases: { totalMs: 0 },
@@ -45,14 +45,14 @@ export const avoidingHeldPorts = async (
   listQueues: ListQueues,
   choose: (prober: Prober) => Promise<readonly ChosenCheck[]>,
 ): Promise<readonly ChosenCheck[]> => {
-  const held = new Set<number>();
-  const contentAt = async ({ node, port }: CheckTarget) =>
+  const heldPorts = new Set<number>();
+  const readAcceptQueue = async ({ node, port }: CheckTarget) =>
     queueContentOf((await listQueues(node)) ?? [], port);
   const staysQueued = async (target: CheckTarget, signal: AbortSignal): Promise<boolean> => {
-    let content = await contentAt(target);
+    let content = await readAcceptQueue(target);
     for (let samples = 1; samples < SAMPLES && content !== 'empty' && !signal.aborted; samples += 1) {
       await pause(RESAMPLE_MS, signal);
-      content = await contentAt(target);
+      content = await readAcceptQueue(target);
     }
     return content === 'probes';
   };
@@ -60,12 +60,14 @@ export const avoidingHeldPorts = async (
   const holdsEarlierProbe = async ({ node, port }: CheckTarget, signal: AbortSignal): Promise<boolean> => {
     const lines = (await listQueues(node)) ?? [];
     if (queueContentOf(lines, port) === 'probes') return true;
-    let waiting = new Set(waitingProbesOf(lines, port));
-    for (let samples = 1; samples < SAMPLES && waiting.size > 0 && !signal.aborted; samples += 1) {
+    let queuedProbes = new Set(waitingProbesOf(lines, port));
+    for (let samples = 1; samples < SAMPLES && queuedProbes.size > 0 && !signal.aborted; samples += 1) {
       await pause(RESAMPLE_MS, signal);
-      waiting = waiting.intersection(new Set(waitingProbesOf((await listQueues(node)) ?? [], port)));
+      queuedProbes = queuedProbes.intersection(
+        new Set(waitingProbesOf((await listQueues(node)) ?? [], port)),
+      );
     }
-    return waiting.size > 0;
+    return queuedProbes.size > 0;
   };
   const probe: Prober['probe'] = async (target, signal) => {
     // Other requests go only to ports that have passed a TCP check.
@@ -74,10 +76,10 @@ export const avoidingHeldPorts = async (
       const result = await prober.probe(target, signal);
       if (!result.ok || !(await staysQueued(target, signal))) return result;
     }
-    held.add(target.port);
-    return HELD;
+    heldPorts.add(target.port);
+    return HELD_PORT_RESULT;
   };
-  const chosen = await choose({ ...prober, probe });
-  const unchecked = held.difference(new Set(chosen.map(({ check }) => check.port)));
-  return [...chosen, ...[...unchecked].map(disabledCheck)];
+  const checks = await choose({ ...prober, probe });
+  const uncheckedPorts = heldPorts.difference(new Set(checks.map(({ check }) => check.port)));
+  return [...checks, ...[...uncheckedPorts].map(disabledCheck)];
 };

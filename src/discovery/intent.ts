@@ -21,7 +21,7 @@ import type { FoundUnit } from './found-unit.ts';
  * The daemons and timer jobs of the operating system, without instance. Only the name distinguishes them from other
  * packages, and it must match in full: `apt-cacher-ng` and `cloud-sql-proxy` are services.
  */
-const OF_SYSTEM = new Set(
+const OS_UNIT_NAMES = new Set(
   `init user user-runtime-dir getty serial-getty console-getty container-getty emergency rescue rc-local nix-daemon
   dbus dbus-broker dbus-daemon polkit ssh sshd cron crond anacron atd rsyslog syslog auditd nscd accounts-daemon
   sssd-autofs sssd-ifp sssd-kcm sssd-nss sssd-pac sssd-pam sssd-ssh sssd-sudo
@@ -37,24 +37,26 @@ const OF_SYSTEM = new Set(
 );
 
 /** Recognises systemd's own units by their programs, as each release adds some. `systemd-exporter` is not one. */
-const isOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>
+const isPartOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>
   unit.startsWith('systemd-') && (type === 'oneshot' || program === '' || program.startsWith('systemd-'));
 
-const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
-const OF_PODMAN = '/etc/containers/systemd/';
+const ADMIN_UNIT_FOLDER = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
+const PODMAN_UNIT_FOLDER = '/etc/containers/systemd/';
 
 /** Returns true if the unit file or Podman description is in a folder for administrators, or it is a user unit. */
 export const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
-  OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
+  ADMIN_UNIT_FOLDER.test(file) || source.startsWith(PODMAN_UNIT_FOLDER) || isUserUnit(unit);
 
 /** Returns true if an administrator wrote the unit. The location does not prove that on NixOS or for `systemd-*`. */
 export const isWritten = (unit: FoundUnit): boolean =>
   isOwn(unit) && unit.areAllInEtc !== true && !unit.unit.startsWith('systemd-');
 
-const isKnown = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
+const isKnownSoftware = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
 
-const isOfSystem = (unit: FoundUnit): boolean =>
-  (OF_SYSTEM.has(baseName(unit.unit)) || isOfSystemd(unit)) && !isWritten(unit) && !isKnown(unit);
+const isOsUnit = (unit: FoundUnit): boolean =>
+  (OS_UNIT_NAMES.has(baseName(unit.unit)) || isPartOfSystemd(unit)) &&
+  !isWritten(unit) &&
+  !isKnownSoftware(unit);
 
 /** Returns true if the unit starts at boot and is meant to keep running. */
 export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
@@ -64,11 +66,11 @@ export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
 const isServer = (unit: FoundUnit): boolean =>
   isEnabled(unit)
     ? /^(?:notify|forking)/u.test(unit.type ?? '')
-    : unit.source.startsWith('/etc/init.d/') && isKnown(unit);
+    : unit.source.startsWith('/etc/init.d/') && isKnownSoftware(unit);
 
 /** A unit that only graphical.target wants does not count, because a server does not boot into a desktop. */
 const startsAtBoot = (unit: FoundUnit): boolean =>
-  isEnabled(unit) && (unit.isUnwanted !== true || isWritten(unit) || isKnown(unit));
+  isEnabled(unit) && (unit.isUnwanted !== true || isWritten(unit) || isKnownSoftware(unit));
 
 const BOOT_TARGET = 'multi-user.target';
 
@@ -79,7 +81,7 @@ const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<Fou
   const isRoot = (unit: FoundUnit): boolean =>
     unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
   const pulledInBy = (unit: FoundUnit): readonly FoundUnit[] =>
-    isOfSystem(unit) || isSystemTarget(unit.unit) || unit.isSkipped
+    isOsUnit(unit) || isSystemTarget(unit.unit) || unit.isSkipped
       ? []
       : [...unit.requires, ...unit.wants].flatMap((name) => byName.get(name) ?? []);
   return new Set(closure([...byName.values()].filter(isRoot), pulledInBy));
@@ -96,11 +98,11 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
     isInactive(socket) &&
     !socket.hasRun &&
     !pulledIn.has(socket);
-  const requiredBy = ({ requires }: FoundUnit) => requires.flatMap((name) => byName.get(name) ?? []);
+  const requirementsOf = ({ requires }: FoundUnit) => requires.flatMap((name) => byName.get(name) ?? []);
   const wasCancelled = (unit: FoundUnit): boolean =>
     pulledIn.has(unit) &&
     !unit.wasRequested &&
-    closure([unit], requiredBy).some((one) => hasFailed(one) && !one.hasRun);
+    closure([unit], requirementsOf).some((one) => hasFailed(one) && !one.hasRun);
   return units.filter(isService).map((unit) => ({
     ...unit,
     ...(wasCancelled(unit) && { wasRequested: true }),
@@ -111,28 +113,28 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
 
 /** Returns true if the unit is not enabled itself, but an enabled one starts it and it is meant to keep running. */
 export const isPulledInDaemon = (unit: FoundUnit): boolean =>
-  unit.isPulledIn === true && unit.type !== 'oneshot' && !isOfSystem(unit);
+  unit.isPulledIn === true && unit.type !== 'oneshot' && !isOsUnit(unit);
 
 /** The unit runs, or should: during an incident, a unit that is down belongs to the cluster, too. */
-const runsHere = (unit: FoundUnit): boolean =>
+const runsOrShouldRun = (unit: FoundUnit): boolean =>
   !isInactive(unit) ||
   unit.triggers.length > 0 ||
   ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || isPulledInDaemon(unit) || unit.hasRun));
 
 /** systemd starts such a unit for each connection to a socket with `Accept=yes`. */
-const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
+const isPerConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
 /** The unit has a unit file, or had one when it started. */
 const hasUnitFile = (unit: FoundUnit): boolean =>
   isService(unit) &&
   (isLoaded(unit) || hasBrokenFile(unit) || unit.runsWithoutFile === true) &&
   !unit.isTransient &&
-  !isOfConnection(unit);
+  !isPerConnection(unit);
 
 /** The unit has a unit file, and its conditions say that it has work here. */
 const isInstalled = (unit: FoundUnit): boolean => hasUnitFile(unit) && !unit.isSkipped;
 
-/** A step stops only together with a service that it requires, so somebody has stopped this unit to end something. */
+/** Returns true if the unit has stopped although it requires no service whose stop could have propagated to it. */
 const wasStoppedByHand = (unit: FoundUnit): boolean =>
   unit.hasRun && isInactive(unit) && !unit.requires.some((name) => name.endsWith('.service'));
 
@@ -155,7 +157,7 @@ export const mayBeStep = (unit: FoundUnit): boolean =>
   hasUnitFile(unit) &&
   !isWrapper(unit) &&
   !isUserUnit(unit.unit) &&
-  !isOfSystem(unit);
+  !isOsUnit(unit);
 
 /** A one-shot unit has health to watch only if a trigger repeats it, or if it represents a process that it started. */
 const isWatchable = (unit: FoundUnit): boolean =>
@@ -165,19 +167,17 @@ const isWatchable = (unit: FoundUnit): boolean =>
 
 /** True if the unit may be a service of the cluster. */
 export const isCandidate = (unit: FoundUnit): boolean =>
-  isInstalled(unit) && isWatchable(unit) && !isOfSystem(unit) && runsHere(unit);
+  isInstalled(unit) && isWatchable(unit) && !isOsUnit(unit) && runsOrShouldRun(unit);
 
 /**
  * Returns true for a daemon of the operating system. One that has never run is excluded, because another may have
  * replaced it. The daemons that systemd itself needs are not enabled, but socket-activated.
  */
-export const isSystemDaemon = (unit: FoundUnit): boolean =>
-  isInstalled(unit) &&
-  isOfSystem(unit) &&
-  !unit.unit.includes('getty') &&
-  (isDaemon(unit)
-    ? !isInactive(unit) || (unit.hasRun && !unit.isDone)
-    : isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket')));
+export const isSystemDaemon = (unit: FoundUnit): boolean => {
+  if (!isInstalled(unit) || !isOsUnit(unit) || unit.unit.includes('getty')) return false;
+  if (isDaemon(unit)) return !isInactive(unit) || (unit.hasRun && !unit.isDone);
+  return isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket'));
+};
 
 /** Returns true if no target, trigger or other unit starts the unit. Without a port or a manager, it is a job. */
 export const isManual = (unit: FoundUnit): boolean =>

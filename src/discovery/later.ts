@@ -1,86 +1,103 @@
 /**
- * Merges later answers of a node into its findings. A unit that is down still belongs to the cluster, so nothing is
- * removed, except a port that another one has replaced. Pure.
+ * Merges later readings of a node's units and sockets into the earlier ones, called its findings. A unit that is down
+ * still belongs to the cluster, so nothing is removed, except a port that another one has replaced. Pure.
  */
 
 import { isUserUnit } from '../model/topology/service-units.ts';
 import { hasFailed, isRunning } from '../model/unit.ts';
-import { type NodeFindings, placesOf } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isNotable, mayBeStep } from './intent.ts';
 import { type Ends, type Listener, openPort, runningUnit } from './node-answers.ts';
+import { type NodeFindings, placesOf } from './node-findings.ts';
 import { withRelationsOf } from './steps.ts';
 
-const withListeners = (
-  before: readonly Listener[],
-  now: readonly Listener[],
-  lasting: ReadonlySet<string>,
+/** Replaces the listeners of each unit that has opened a new, stable port. Other units keep their old listeners. */
+const mergeListeners = (
+  oldListeners: readonly Listener[],
+  newListeners: readonly Listener[],
+  stableEntries: ReadonlySet<string>,
 ): readonly Listener[] => {
   const isKnown = ({ unit, port }: Listener): boolean =>
-    before.some((one) => one.unit === unit && one.port === port);
-  const changed = new Set(
-    now.filter((one) => lasting.has(openPort(one.port)) && !isKnown(one)).map(({ unit }) => unit),
+    oldListeners.some((listener) => listener.unit === unit && listener.port === port);
+  const changedUnits = new Set(
+    newListeners
+      .filter((listener) => stableEntries.has(openPort(listener.port)) && !isKnown(listener))
+      .map(({ unit }) => unit),
   );
-  return [...before.filter(({ unit }) => !changed.has(unit)), ...now.filter(({ unit }) => changed.has(unit))];
+  return [
+    ...oldListeners.filter(({ unit }) => !changedUnits.has(unit)),
+    ...newListeners.filter(({ unit }) => changedUnits.has(unit)),
+  ];
 };
 
-/** A job that has failed keeps its row when it runs again. */
-const isSettled = (unit: FoundUnit | undefined): boolean =>
+/** A unit that was seen running keeps that state. So does a failed job, to stay listed when it runs again. */
+const keepsEarlierState = (unit: FoundUnit | undefined): boolean =>
   isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
 
 /** Once its failed requirement has been repaired, nothing shows any more that a unit was cancelled. */
-const withEarlierRequest = (unit: FoundUnit, before: FoundUnit | undefined): FoundUnit =>
-  before?.wasRequested ? { ...unit, wasRequested: true } : unit;
+const withEarlierRequest = (unit: FoundUnit, oldUnit: FoundUnit | undefined): FoundUnit =>
+  oldUnit?.wasRequested ? { ...unit, wasRequested: true } : unit;
 
 /**
  * Returns the findings that replace the earlier ones. After the boot, a new unit is left out because it may be a short
  * job. `withLater` adds it if it lasts.
  */
 export const asReplacement = (
-  before: NodeFindings,
-  now: NodeFindings,
+  oldFindings: NodeFindings,
+  newFindings: NodeFindings,
   isDuringBoot: boolean,
 ): NodeFindings => {
-  const known = new Map(before.units.map((unit) => [unit.unit, unit]));
-  const units = now.units.filter(({ unit }) => isDuringBoot || known.has(unit));
-  return { ...now, units: units.map((unit) => withEarlierRequest(unit, known.get(unit.unit))) };
+  const oldUnits = new Map(oldFindings.units.map((unit) => [unit.unit, unit]));
+  const units = newFindings.units.filter(({ unit }) => isDuringBoot || oldUnits.has(unit));
+  return { ...newFindings, units: units.map((unit) => withEarlierRequest(unit, oldUnits.get(unit.unit))) };
 };
 
-/** `lasting` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
-export const withLater = (
-  before: NodeFindings,
-  { units: unitsNow, sockets: now }: Pick<NodeFindings, 'units' | 'sockets'>,
-  lasting: ReadonlySet<string>,
-): NodeFindings => {
-  const units = new Map(before.units.map((unit) => [unit.unit, unit]));
-  for (const unit of unitsNow) {
-    const isLasting = isUserUnit(unit.unit) || lasting.has(runningUnit(unit));
+const mergeUnits = (
+  oldFindings: NodeFindings,
+  newUnits: readonly FoundUnit[],
+  stableEntries: ReadonlySet<string>,
+): readonly FoundUnit[] => {
+  const units = new Map(oldFindings.units.map((unit) => [unit.unit, unit]));
+  for (const unit of newUnits) {
+    const isStable = isUserUnit(unit.unit) || stableEntries.has(runningUnit(unit));
     // Logins and commands of `systemd-run` get a new unit each, and are no services.
     const isWanted = units.has(unit.unit) || isCandidate(unit) || isNotable(unit) || mayBeStep(unit);
-    if (isLasting && isWanted && !isSettled(units.get(unit.unit))) units.set(unit.unit, unit);
-    const [kept, { configuration }] = [units.get(unit.unit), unit];
+    if (isStable && isWanted && !keepsEarlierState(units.get(unit.unit))) units.set(unit.unit, unit);
+    const storedUnit = units.get(unit.unit);
+    const { configuration } = unit;
     // A running unit gains dependencies when systemd loads a unit that names it.
-    if (kept)
+    if (storedUnit)
       units.set(unit.unit, {
-        ...withRelationsOf(kept, [kept, unit]),
+        ...withRelationsOf(storedUnit, [storedUnit, unit]),
         ...(configuration && { configuration }),
       });
   }
-  const found = { ...before, units: [...units.values()] };
-  const { sockets } = before;
-  if (now === undefined) return found;
-  if (sockets === undefined) return { ...found, sockets: now, hidesSockets: false };
+  return [...units.values()];
+};
+
+/** `stableEntries` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
+export const withLater = (
+  oldFindings: NodeFindings,
+  { units: newUnits, sockets: newSockets }: Pick<NodeFindings, 'units' | 'sockets'>,
+  stableEntries: ReadonlySet<string>,
+): NodeFindings => {
+  const merged = { ...oldFindings, units: mergeUnits(oldFindings, newUnits, stableEntries) };
+  const { sockets } = oldFindings;
+  if (newSockets === undefined) return merged;
+  if (sockets === undefined) return { ...merged, sockets: newSockets, hidesSockets: false };
   const { listeners } = sockets;
   return {
-    ...found,
+    ...merged,
     sockets: {
       ...sockets,
-      addresses: now.addresses,
-      addedAddresses: now.addedAddresses,
+      addresses: newSockets.addresses,
+      addedAddresses: newSockets.addedAddresses,
       // Connections from earlier answers still refer to the old addresses.
       formerAddresses: [...new Set([...(sockets.formerAddresses ?? []), ...sockets.addresses])],
-      open: sockets.open.union(now.open),
-      listeners: now.listeners ? withListeners(listeners ?? [], now.listeners, lasting) : listeners,
+      open: sockets.open.union(newSockets.open),
+      listeners: newSockets.listeners
+        ? mergeListeners(listeners ?? [], newSockets.listeners, stableEntries)
+        : listeners,
     },
   };
 };
@@ -97,9 +114,9 @@ export const joined = <T extends SeenConnection>(...lists: readonly (readonly T[
 ];
 
 /** Drops the connections to hosts outside the cluster, such as a website's visitors, which show no dependency. */
-export const withinCluster = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
-  const { nodeAt } = placesOf(found);
-  return found.map((findings) => {
+export const withinCluster = (nodes: readonly NodeFindings[]): readonly NodeFindings[] => {
+  const { nodeAt } = placesOf(nodes);
+  return nodes.map((findings) => {
     const { node, sockets } = findings;
     if (sockets === undefined) return findings;
     const isWithin = ({ peer }: Ends): boolean => nodeAt(node, peer.host) !== undefined;
@@ -109,7 +126,7 @@ export const withinCluster = (found: readonly NodeFindings[]): readonly NodeFind
 };
 
 /** Returns two keys for the route of a connection, because it is not known which end chooses a new port each time. */
-const waysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] => [
+const routeKeysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] => [
   `${unit} ${local.host}:${local.port} ${peer.host}`,
   `${unit} ${local.host} ${peer.host}:${peer.port}`,
 ];
@@ -118,12 +135,12 @@ const waysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] =
  * Returns the routes of all connections seen so far. Further connections on them are not stored: the first counts have
  * already shown the dependencies, and a console may stay open for months.
  */
-export const countedWays = (found: Iterable<NodeFindings>): ReadonlySet<string> =>
+export const countedWays = (nodes: Iterable<NodeFindings>): ReadonlySet<string> =>
   new Set(
-    [...found].flatMap(({ sockets }) =>
-      [...(sockets?.connections ?? []), ...(sockets?.closed ?? [])].flatMap(waysOf),
+    [...nodes].flatMap(({ sockets }) =>
+      [...(sockets?.connections ?? []), ...(sockets?.closed ?? [])].flatMap(routeKeysOf),
     ),
   );
 
-export const isCounted = (counted: ReadonlySet<string>, connection: SeenConnection): boolean =>
-  waysOf(connection).some((way) => counted.has(way));
+export const isCounted = (routeKeys: ReadonlySet<string>, connection: SeenConnection): boolean =>
+  routeKeysOf(connection).some((key) => routeKeys.has(key));

@@ -5,30 +5,30 @@ import { type Environment, statePath } from '../config/paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from '../config/safe-file.ts';
 import { tryRead } from '../lib/try-read.ts';
 import { describe, isAsking } from './describe.ts';
+import type { DiscoveryResult } from './discovery-result.ts';
 import { memorySchema, withMemory } from './memory.ts';
 import { isBooting } from './settling.ts';
-import type { DiscoveryResult } from './write-files.ts';
 
 const MAX_KIB = 16 * 1024;
 
 /** Completes a result from earlier runs, and saves the merged result once all checks are chosen and no node boots. */
 export const remember = (
-  now: DiscoveryResult,
+  discovery: DiscoveryResult,
   environment: Environment,
   nowMs: number,
   clusterId = '',
 ): DiscoveryResult => {
   const file = join(statePath(environment, 'clusters'), `${clusterId}.json`);
-  const read = readSafeText(file, NO_OTHERS, MAX_KIB);
-  const recalled = tryRead(() => {
-    const before = 'text' in read ? memorySchema.parse(JSON.parse(read.text)) : undefined;
-    const both = withMemory(now, before, nowMs);
+  const content = readSafeText(file, NO_OTHERS, MAX_KIB);
+  const attempt = tryRead(() => {
+    const savedMemory = 'text' in content ? memorySchema.parse(JSON.parse(content.text)) : undefined;
+    const merged = withMemory(discovery, savedMemory, nowMs);
     // This call throws if the memory makes no valid topology.
-    if (before !== undefined) describe(both.found);
-    return both;
+    if (savedMemory !== undefined) describe(merged.found);
+    return merged;
   });
-  const { found, memory } = recalled.ok ? recalled.value : withMemory(now, undefined, nowMs);
-  const isComplete = !isAsking(now) && !now.nodes.some(isBooting);
-  if (isComplete && memory.services.length > 0 && !('fault' in read)) saveState(file, memory);
+  const { found, memory } = attempt.ok ? attempt.value : withMemory(discovery, undefined, nowMs);
+  const isComplete = !isAsking(discovery) && !discovery.nodes.some(isBooting);
+  if (isComplete && memory.services.length > 0 && !('fault' in content)) saveState(file, memory);
   return found;
 };

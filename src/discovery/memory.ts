@@ -12,12 +12,12 @@ import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
 import { MANAGER_NAMES, MANAGERS } from '../model/managers.ts';
 import { systemdName } from '../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../model/unit.ts';
-import type { ChosenCheck } from './choose-checks.ts';
+import type { ChosenCheck } from './chosen-check.ts';
+import type { DiscoveryResult } from './discovery-result.ts';
 import { withEarlierPorts } from './doors.ts';
 import type { DraftService } from './draft.ts';
 import { isDaemon } from './intent.ts';
 import { placeholderUnit, seenPortSchema } from './node-answers.ts';
-import type { DiscoveryResult } from './write-files.ts';
 
 /** `seenMs` is the last time that a node reported the entry, in ms since the epoch. */
 const serviceSchema = z.object({
@@ -49,26 +49,28 @@ export const memorySchema = z.object({
   ports: z.array(seenPortSchema).optional(),
 });
 export type Memory = z.infer<typeof memorySchema>;
-type Remembered = Memory['services'][number];
+type SavedService = Memory['services'][number];
 
 /** Entries that have not been seen for this long are forgotten, because clusters change. */
-const KEPT_MS = 30 * 24 * 3_600_000;
+const RETENTION_MS = 30 * 24 * 3_600_000;
 
-const recent = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, Remembered> => {
-  const isRecent = ({ seenMs }: { readonly seenMs: number }): boolean => nowMs - seenMs < KEPT_MS;
-  const all = (memory?.services ?? []).map((one) => ({
-    ...one,
-    nodes: one.nodes.filter(isRecent),
-    needs: one.needs.filter(isRecent),
+const recentServices = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, SavedService> => {
+  const isRecent = ({ seenMs }: { readonly seenMs: number }): boolean => nowMs - seenMs < RETENTION_MS;
+  const services = (memory?.services ?? []).map((service) => ({
+    ...service,
+    nodes: service.nodes.filter(isRecent),
+    needs: service.needs.filter(isRecent),
   }));
-  return new Map(all.flatMap((one) => (one.nodes.length > 0 ? [[one.id, one]] : [])));
+  return new Map(services.flatMap((service) => (service.nodes.length > 0 ? [[service.id, service]] : [])));
 };
 
 /** The check only connects or requests a page, or known software has the same one. No command comes from the memory. */
 const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
-  const anywhere = (one: WrittenCheck) => ({ ...one, port: 0, host: '' });
+  const withoutAddress = (other: WrittenCheck) => ({ ...other, port: 0, host: '' });
   if (['tcp', 'http', 'https'].includes(check.kind)) return true;
-  return (known?.checks ?? []).some((one) => isDeepStrictEqual(anywhere(one), anywhere(check)));
+  return (known?.checks ?? []).some((other) =>
+    isDeepStrictEqual(withoutAddress(other), withoutAddress(check)),
+  );
 };
 
 /**
@@ -77,13 +79,15 @@ const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
  */
 const hasVanishedFrom = (
   { nodes, draft, wasRunning }: DiscoveryResult,
-  old: Remembered,
+  saved: SavedService,
   node: string,
 ): boolean =>
-  wasRunning?.(old, node) === true &&
-  !draft.minor?.some(({ name, unit }) => name === old.name || unit.unit === old.unit) &&
+  wasRunning?.(saved, node) === true &&
+  !draft.minor?.some(({ name, unit }) => name === saved.name || unit.unit === saved.unit) &&
   nodes.some(
-    (one) => one.node === node && one.units.every((here) => here.unit !== old.unit || isInactive(here)),
+    (findings) =>
+      findings.node === node &&
+      findings.units.every((nodeUnit) => nodeUnit.unit !== saved.unit || isInactive(nodeUnit)),
   );
 
 /**
@@ -92,164 +96,288 @@ const hasVanishedFrom = (
  */
 const isHiddenOn = (
   { nodes, silent }: DiscoveryResult,
-  { unit, manager }: Remembered,
+  { unit, manager }: SavedService,
   node: string,
 ): boolean =>
   silent.some(({ name }) => name === node) ||
   nodes.some(
-    (one) =>
-      one.node === node &&
-      one.units.some((here) =>
-        here.unit === unit
-          ? isDaemon(here) && (here.isSkipped || here.isDone)
-          : manager !== undefined && MANAGERS[manager].units.includes(here.unit) && isDaemon(here),
+    (findings) =>
+      findings.node === node &&
+      findings.units.some((nodeUnit) =>
+        nodeUnit.unit === unit
+          ? isDaemon(nodeUnit) && (nodeUnit.isSkipped || nodeUnit.isDone)
+          : manager !== undefined && MANAGERS[manager].units.includes(nodeUnit.unit) && isDaemon(nodeUnit),
       ),
   );
 
-const isExpectedOn = (found: DiscoveryResult, old: Remembered, node: string): boolean =>
-  isHiddenOn(found, old, node) || hasVanishedFrom(found, old, node);
+const isExpectedOn = (discovery: DiscoveryResult, saved: SavedService, node: string): boolean =>
+  isHiddenOn(discovery, saved, node) || hasVanishedFrom(discovery, saved, node);
 
 /** Returns placeholders, still without nodes, for the remembered services that were not found but may be hidden. */
-const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly DraftService[] =>
-  [...before].flatMap((old) => {
-    const { id, name, unit, program, description, manager, nodes } = old;
+const hiddenServices = (
+  discovery: DiscoveryResult,
+  savedServices: Iterable<SavedService>,
+): readonly DraftService[] =>
+  [...savedServices].flatMap((saved): DraftService | [] => {
+    const { id, name, unit, program, description, manager, nodes } = saved;
     const placeholder = placeholderUnit(unit, description);
-    const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
-    if (placeholder === undefined || isFound || !nodes.some(({ node }) => isExpectedOn(found, old, node)))
+    const isFound = discovery.draft.services.some((one) => one.name === name || one.unit.unit === unit);
+    if (
+      placeholder === undefined ||
+      isFound ||
+      !nodes.some(({ node }) => isExpectedOn(discovery, saved, node))
+    )
       return [];
-    const empty = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
     const known = knownSoftware(unit, program);
-    return { id, name, unit: { ...placeholder, program, manager }, known, ...empty };
+    return {
+      id,
+      name,
+      unit: { ...placeholder, program, manager },
+      known,
+      ports: new Map(),
+      localPorts: [],
+      needs: new Map(),
+      peerPorts: [],
+      isApart: false,
+    };
   });
 
 const runsOn = ({ nodes }: DiscoveryResult, { unit, ports }: DraftService, node: string): boolean =>
   (ports.get(node)?.length ?? 0) > 0 ||
   nodes.some(
-    (one) => one.node === node && one.units.some((here) => here.unit === unit.unit && isRunning(here)),
+    (findings) =>
+      findings.node === node &&
+      findings.units.some((nodeUnit) => nodeUnit.unit === unit.unit && isRunning(nodeUnit)),
   );
 
 /** Returns true if all members have listed their sockets and none listens. The unit may still be active. */
 const hasNoListener = ({ nodes }: DiscoveryResult, { ports }: DraftService): boolean =>
   [...ports].every(
-    ([node, own]) => own.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
+    ([node, nodePorts]) =>
+      nodePorts.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
   );
 
-const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembered): DraftService['ports'] => {
-  const unseen = old.nodes.filter(({ node }) =>
+/** Returns the ports by node, with the saved ports for the members that are down or hidden. */
+const mergePorts = (
+  discovery: DiscoveryResult,
+  service: DraftService,
+  saved: SavedService,
+): DraftService['ports'] => {
+  const restoredNodes = saved.nodes.filter(({ node }) =>
     service.ports.has(node)
-      ? !runsOn(found, service, node) || hasNoListener(found, service)
-      : isExpectedOn(found, old, node),
+      ? !runsOn(discovery, service, node) || hasNoListener(discovery, service)
+      : isExpectedOn(discovery, saved, node),
   );
   // The checks are chosen on the first node, so nodes with current data come first.
-  const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));
-  return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
+  const currentPorts = [...service.ports].filter(
+    ([name]) => !restoredNodes.some(({ node }) => node === name),
+  );
+  return new Map([...currentPorts, ...restoredNodes.map(({ node, ports }) => [node, ports] as const)]);
 };
 
 /** Returns true if a port that used to answer this check now looks like that of a hung program. */
-const hasFallenBack = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
-  if (now.some(({ check, isHeld }) => isHeld && check.port === port)) return true;
-  const here = now.filter(({ check, isOff }) => check.port === port && !isOff);
-  const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
+const hasFallenBack = ({ kind, port }: WrittenCheck, currentChecks: readonly ChosenCheck[]): boolean => {
+  if (currentChecks.some(({ check, isHeld }) => isHeld && check.port === port)) return true;
+  const portChecks = currentChecks.filter(({ check, isOff }) => check.port === port && !isOff);
+  const isPortOnly =
+    portChecks.length > 0 && portChecks.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
   return isPortOnly && kind !== 'tcp';
 };
 
 /** A site whose certificate was trusted earlier must stay trusted: its clients would refuse any other certificate. */
-const withEarlierTrust = (now: ChosenCheck, earlier: Remembered['checks']): ChosenCheck => {
-  const { anyAuthority, ...strict } = now.check;
-  const wasTrusted = anyAuthority && earlier.some(({ check }) => isDeepStrictEqual(check, strict));
-  return wasTrusted ? { ...now, check: strict } : now;
+const withEarlierTrust = (choice: ChosenCheck, savedChecks: SavedService['checks']): ChosenCheck => {
+  const { anyAuthority, ...strictCheck } = choice.check;
+  const wasTrusted = anyAuthority && savedChecks.some(({ check }) => isDeepStrictEqual(check, strictCheck));
+  return wasTrusted ? { ...choice, check: strictCheck } : choice;
 };
 
-const withChecks = (now: readonly ChosenCheck[], service: DraftService, checks: Remembered['checks']) => {
-  const earlier = checks.filter(({ check }) => isHarmless(check, service));
-  const has = (all: typeof checks, { id }: WrittenCheck) => all.some(({ check }) => check.id === id);
-  const kept = now.filter(({ check }) => check.kind !== 'tcp' || !has(earlier, check));
-  const added = earlier.filter(({ check }) => !has(kept, check));
-  return [...kept, ...added.map((one) => ({ ...one, source: 'it answered earlier' }))];
+/** Adds the saved checks that are missing now. A saved check also replaces a bare TCP check with its id. */
+const addSavedChecks = (
+  currentChecks: readonly ChosenCheck[],
+  service: DraftService,
+  checks: SavedService['checks'],
+) => {
+  const savedChecks = checks.filter(({ check }) => isHarmless(check, service));
+  const containsId = (list: typeof checks, { id }: WrittenCheck) => list.some(({ check }) => check.id === id);
+  const retainedChecks = currentChecks.filter(
+    ({ check }) => check.kind !== 'tcp' || !containsId(savedChecks, check),
+  );
+  const restoredChecks = savedChecks.filter(({ check }) => !containsId(retainedChecks, check));
+  return [...retainedChecks, ...restoredChecks.map((one) => ({ ...one, source: 'it answered earlier' }))];
 };
 
 /** A provisional check is not saved. The check with its id that passed in an earlier run is kept instead. */
-const checksToSave = (now: readonly ChosenCheck[], earlier: Remembered['checks'], service: DraftService) =>
-  now
+const checksToSave = (
+  currentChecks: readonly ChosenCheck[],
+  savedChecks: SavedService['checks'],
+  service: DraftService,
+) =>
+  currentChecks
     .filter(({ isOff }) => !isOff)
-    .flatMap((one) => (one.isProvisional ? earlier.filter(({ check }) => check.id === one.check.id) : one))
+    .flatMap((choice) =>
+      choice.isProvisional ? savedChecks.filter(({ check }) => check.id === choice.check.id) : choice,
+    )
     .filter(({ check }) => isHarmless(check, service))
     .map(({ check, isVoter }) => ({ check, isVoter }));
 
+const countRunning = (discovery: DiscoveryResult, service: DraftService): number =>
+  [...service.ports.keys()].filter((node) => runsOn(discovery, service, node)).length;
+
+/** Restores the members that cannot be seen now, and whether the members form a group. */
+const mergeMembers = (
+  discovery: DiscoveryResult,
+  service: DraftService,
+  saved: SavedService | undefined,
+): DraftService => {
+  const ports = saved === undefined ? service.ports : mergePorts(discovery, service, saved);
+  const runningCount = countRunning(discovery, service);
+  // Only two running members show whether they belong together.
+  const usesSavedGrouping = saved !== undefined && runningCount < 2;
+  // Members that are down have no connections.
+  const areAllRunning = runningCount === ports.size && runningCount > 1;
+  return {
+    ...service,
+    ports,
+    isApart: usesSavedGrouping ? saved.isApart : service.isApart,
+    areAlone: usesSavedGrouping ? saved.areAlone : service.areAlone,
+    peerPorts: areAllRunning || service.peerPorts.length > 0 ? service.peerPorts : (saved?.peerPorts ?? []),
+  };
+};
+
+/** Restores the saved checks of a service that is down or hangs. Undefined means that it has yet to be probed. */
+const mergeChecks = (
+  discovery: DiscoveryResult,
+  service: DraftService,
+  saved: SavedService | undefined,
+  currentChecks: readonly ChosenCheck[] | undefined,
+): readonly ChosenCheck[] | undefined => {
+  const checks = currentChecks?.map((check) => withEarlierTrust(check, saved?.checks ?? []));
+  if (saved === undefined) return checks;
+  const runsNowhere = countRunning(discovery, service) === 0;
+  const isDown = runsNowhere || hasNoListener(discovery, service);
+  const restoredChecks = saved.checks.filter(({ check }) => isDown || hasFallenBack(check, checks ?? []));
+  return restoredChecks.length > 0 || runsNowhere
+    ? addSavedChecks(checks ?? [], service, restoredChecks)
+    : checks;
+};
+
+type MergeContext = {
+  /** The services that were found now, and the placeholders for hidden ones. */
+  readonly services: readonly DraftService[];
+  /** The names of these services, by id. */
+  readonly names: ReadonlyMap<string, string>;
+  /** The saved services that run only on nodes which this run does not watch. */
+  readonly unwatchedServices: readonly SavedService[];
+  readonly nowMs: number;
+};
+
+/** Restores the saved dependencies that have no connections now, and lists the dependencies to save. */
+const mergeNeeds = (
+  { services, names, unwatchedServices, nowMs }: MergeContext,
+  { name, needs, sameNodeNeeds = [] }: DraftService,
+  saved: SavedService | undefined,
+) => {
+  const observedNeeds = services
+    .filter((other) => needs.has(other.name))
+    .map((other) => ({ id: other.id, isHere: sameNodeNeeds.includes(other.name), seenMs: nowMs }));
+  const unobservedNeeds = (saved?.needs ?? []).filter(
+    ({ id }) => !observedNeeds.some((need) => need.id === id),
+  );
+  // A remembered dependency is dropped if the other service now calls this one.
+  const restoredNeeds = unobservedNeeds.filter(({ id }) =>
+    services.some((other) => other.id === id && !other.needs.has(name)),
+  );
+  const unwatchedNeeds = unobservedNeeds.filter(({ id }) =>
+    unwatchedServices.some((other) => other.id === id),
+  );
+  const nameOf = ({ id }: { readonly id: string }): string => names.get(id) ?? '';
+  return {
+    needs: new Map([...needs, ...restoredNeeds.map((need) => [nameOf(need), 0] as const)]),
+    sameNodeNeeds: [...sameNodeNeeds, ...restoredNeeds.filter(({ isHere }) => isHere).map(nameOf)],
+    needsToSave: [...observedNeeds, ...restoredNeeds, ...unwatchedNeeds].toSorted((a, b) =>
+      a.id.localeCompare(b.id),
+    ),
+  };
+};
+
+const propertiesToSave = (
+  service: DraftService,
+  saved: SavedService | undefined,
+  runsAnywhere: boolean,
+): Omit<SavedService, 'nodes' | 'needs' | 'checks'> => {
+  const { id, name, unit, peerPorts } = service;
+  return {
+    id,
+    name,
+    unit: unit.unit,
+    program: unit.program,
+    description: unit.description,
+    // The cluster manager's drop-in is removed when the unit stops.
+    manager: unit.manager ?? (runsAnywhere ? undefined : saved?.manager),
+    isApart: service.isApart,
+    areAlone: service.areAlone,
+    ...(peerPorts.length > 0 && { peerPorts }),
+  };
+};
+
+/** A node that was only restored keeps its old time, so that it is forgotten eventually. */
+const nodesToSave = (
+  service: DraftService,
+  mergedPorts: DraftService['ports'],
+  saved: SavedService | undefined,
+  nowMs: number,
+): SavedService['nodes'] =>
+  [...mergedPorts].map(([node, ports]) => {
+    const restoredNode = service.ports.has(node)
+      ? undefined
+      : saved?.nodes.find((entry) => entry.node === node);
+    return { node, ports, seenMs: restoredNode?.seenMs ?? nowMs };
+  });
+
 /** Returns the discovery result completed from `memory`, and the memory for the next run. */
 export const withMemory = (
-  found: DiscoveryResult,
+  discovery: DiscoveryResult,
   memory: Memory | undefined,
   nowMs: number,
 ): { readonly found: DiscoveryResult; readonly memory: Memory } => {
-  const before = recent(memory, nowMs);
-  const all = [...found.draft.services, ...hidden(found, before.values())];
-  const names = new Map(all.map(({ id, name }) => [id, name]));
-  const checks = new Map(found.checks);
+  const savedServices = recentServices(memory, nowMs);
+  const allServices = [...discovery.draft.services, ...hiddenServices(discovery, savedServices.values())];
+  const names = new Map(allServices.map(({ id, name }) => [id, name]));
+  const checks = new Map(discovery.checks);
   // A run on some nodes of the cluster forgets nothing of the others.
-  const watched = new Set([...found.nodes.map(({ node }) => node), ...found.silent.map(({ name }) => name)]);
-  const elsewhere = (id: string) => before.get(id)?.nodes.filter(({ node }) => !watched.has(node)) ?? [];
-  const unwatched = [...before.values()]
-    .map((one) => ({ ...one, nodes: elsewhere(one.id) }))
+  const watchedNodes = new Set([
+    ...discovery.nodes.map(({ node }) => node),
+    ...discovery.silent.map(({ name }) => name),
+  ]);
+  const unwatchedNodesOf = (id: string) =>
+    savedServices.get(id)?.nodes.filter(({ node }) => !watchedNodes.has(node)) ?? [];
+  const unwatchedServices = [...savedServices.values()]
+    .map((one) => ({ ...one, nodes: unwatchedNodesOf(one.id) }))
     .filter(({ id, nodes }) => !names.has(id) && nodes.length > 0);
-  const both = all.map((service): readonly [DraftService, Remembered] => {
-    const { id, name, unit, needs, sameNodeNeeds = [] } = service;
-    const old = before.get(id);
-    const ports = old === undefined ? service.ports : withPorts(found, service, old);
-    const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
-    // Only two running members show whether they belong together.
-    const { isApart, areAlone } = old !== undefined && running < 2 ? old : service;
-    // Members that are down have no connections.
-    const isWhole = running === ports.size && running > 1;
-    const peerPorts = isWhole || service.peerPorts.length > 0 ? service.peerPorts : (old?.peerPorts ?? []);
-    const chosen = (checks.get(name) ?? []).map((one) => withEarlierTrust(one, old?.checks ?? []));
-    if (checks.has(name)) checks.set(name, chosen);
-    const isDown = running === 0 || hasNoListener(found, service);
-    const kept = old?.checks.filter(({ check }) => isDown || hasFallenBack(check, chosen)) ?? [];
-    if (kept.length > 0 || (old !== undefined && running === 0))
-      checks.set(name, withChecks(chosen, service, kept));
-    const seen = all.filter((other) => needs.has(other.name));
-    const unseen = (old?.needs ?? []).filter((one) => !seen.some((other) => other.id === one.id));
-    // A remembered dependency is dropped if the other service now calls this one.
-    const added = unseen.filter((one) => all.some((other) => other.id === one.id && !other.needs.has(name)));
-    const nameOf = (one: { readonly id: string }): string => names.get(one.id) ?? '';
-    const seenMs = (node: string): number =>
-      (service.ports.has(node) ? undefined : old?.nodes.find((one) => one.node === node)?.seenMs) ?? nowMs;
-    return [
-      {
-        ...service,
-        ...{ ports, isApart, areAlone, peerPorts },
-        needs: new Map([...needs, ...added.map((one) => [nameOf(one), 0] as const)]),
-        sameNodeNeeds: [...sameNodeNeeds, ...added.filter(({ isHere }) => isHere).map(nameOf)],
-      },
-      {
-        id,
-        name,
-        unit: unit.unit,
-        program: unit.program,
-        description: unit.description,
-        // The manager's drop-in is removed when the unit stops.
-        manager: unit.manager ?? (running === 0 ? old?.manager : undefined),
-        isApart,
-        areAlone,
-        ...(peerPorts.length > 0 && { peerPorts }),
-        nodes: [
-          ...[...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
-          ...elsewhere(id),
-        ].toSorted((a, b) => a.node.localeCompare(b.node)),
-        needs: [
-          ...seen.map((one) => ({ id: one.id, isHere: sameNodeNeeds.includes(one.name), seenMs: nowMs })),
-          ...added,
-          ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
-        ].toSorted((a, b) => a.id.localeCompare(b.id)),
-        checks: checksToSave(checks.get(name) ?? [], old?.checks ?? [], service),
-      },
-    ];
-  });
-  const services = both.map(([service]) => service).toSorted((a, b) => a.name.localeCompare(b.name));
-  const ports = withEarlierPorts(found, memory?.ports ?? [], nowMs);
+  const context: MergeContext = { services: allServices, names, unwatchedServices, nowMs };
+  const services: DraftService[] = [];
+  const servicesToSave: SavedService[] = [];
+  for (const service of allServices) {
+    const saved = savedServices.get(service.id);
+    const mergedChecks = mergeChecks(discovery, service, saved, checks.get(service.name));
+    if (mergedChecks !== undefined) checks.set(service.name, mergedChecks);
+    const { needs, sameNodeNeeds, needsToSave } = mergeNeeds(context, service, saved);
+    const mergedService: DraftService = { ...mergeMembers(discovery, service, saved), needs, sameNodeNeeds };
+    services.push(mergedService);
+    servicesToSave.push({
+      ...propertiesToSave(mergedService, saved, countRunning(discovery, service) > 0),
+      nodes: [
+        ...nodesToSave(service, mergedService.ports, saved, nowMs),
+        ...unwatchedNodesOf(service.id),
+      ].toSorted((a, b) => a.node.localeCompare(b.node)),
+      needs: needsToSave,
+      checks: checksToSave(mergedChecks ?? [], saved?.checks ?? [], service),
+    });
+  }
+  services.sort((a, b) => a.name.localeCompare(b.name));
+  const ports = withEarlierPorts(discovery, memory?.ports ?? [], nowMs);
   return {
-    found: { ...found, checks, ports, draft: { ...found.draft, services } },
-    memory: { version: 1, ports, services: [...both.map(([, remembered]) => remembered), ...unwatched] },
+    found: { ...discovery, checks, ports, draft: { ...discovery.draft, services } },
+    memory: { version: 1, ports, services: [...servicesToSave, ...unwatchedServices] },
   };
 };

@@ -6,39 +6,51 @@ import { closure } from '../model/topology/graph.ts';
 import { fits, systemdName } from '../model/topology/service-units.ts';
 import { backendsCalledBy, backendsWith, type ServedBackend, servedBackends } from './backends.ts';
 import { configurationOn } from './configuration.ts';
-import { type Draft, type DraftService, isLoopback, type NodeFindings, placesOf } from './draft.ts';
+import type { Draft, DraftService } from './draft.ts';
+import { isLoopback, type NodeFindings, placesOf } from './node-findings.ts';
 
+/** A dependency on another service. `source` names the evidence, for a comment in the topology. */
 export type FoundNeed = { readonly need: Need; readonly source: string };
 
 type Nodes = readonly NodeFindings[];
-type Source = (service: DraftService, all: readonly DraftService[], nodes: Nodes) => readonly FoundNeed[];
+type NeedSource = (
+  service: DraftService,
+  services: readonly DraftService[],
+  nodes: Nodes,
+) => readonly FoundNeed[];
 
-const found = (service: string, source: string, sameNode = false, guess = false): FoundNeed => ({
+const needOn = (
+  service: string,
+  source: string,
+  { sameNode, guess }: Pick<Need, 'sameNode' | 'guess'>,
+): FoundNeed => ({
   need: { service, ...(sameNode && { sameNode }), ...(guess && { guess }) },
   source,
 });
 
-const shareNode = (one: DraftService, other: DraftService): boolean =>
-  [...one.ports.keys()].some((node) => other.ports.has(node));
+const shareNode = (service: DraftService, other: DraftService): boolean =>
+  [...service.ports.keys()].some((node) => other.ports.has(node));
 
-const fromKnownSoftware: Source = (service, all) =>
-  (service.known?.needs ?? []).flatMap((written) => {
-    const { unit, sameNode, guess } = typeof written === 'string' ? { unit: written } : written;
-    const fitting = all.filter(
+const fromKnownSoftware: NeedSource = (service, services) =>
+  (service.known?.needs ?? []).flatMap((entry) => {
+    const { unit, sameNode, guess } = typeof entry === 'string' ? { unit: entry } : entry;
+    const matches = services.filter(
       (other) =>
         (other.known?.units.includes(unit) || baseName(systemdName(other.unit.unit)) === unit) &&
         (!sameNode || shareNode(service, other)),
     );
     // If several services fit, it is unknown which one is used.
-    const isGuess = guess || fitting.length > 1;
-    return fitting.map(({ name }) => found(name, 'usual for this software', sameNode, isGuess));
+    const isGuess = guess || matches.length > 1;
+    return matches.map(({ name }) => needOn(name, 'usual for this software', { sameNode, guess: isGuess }));
   });
 
-const fromConnections: Source = ({ needs, sameNodeNeeds }) =>
+const fromConnections: NeedSource = ({ needs, sameNodeNeeds }) =>
   // The order in which the connections were seen is left to chance.
   [...needs]
     .toSorted(([a], [b]) => a.localeCompare(b))
-    .map(([name, count]) => found(name, `connections seen: ${count}`, sameNodeNeeds?.includes(name)));
+    .map(([name, count]) =>
+      needOn(name, `connections seen: ${count}`, { sameNode: sameNodeNeeds?.includes(name) }),
+    );
 
 /**
  * Guesses the service that listens on a Unix socket. Only root can ask the kernel, but sockets and their folders are
@@ -47,26 +59,27 @@ const fromConnections: Source = ({ needs, sameNodeNeeds }) =>
 const socketOwner = (path: string, services: readonly DraftService[]): DraftService | undefined => {
   const folder = /^(?:\/var)?\/run\/([\w-]{3,})/u.exec(path)?.[1];
   const parts = path.replace(/\.sock(?:et)?$/u, '').split('/');
-  const exact = services.filter(({ unit }) => parts.includes(baseName(unit.unit)));
-  const alike = services.filter(
+  const exactMatches = services.filter(({ unit }) => parts.includes(baseName(unit.unit)));
+  const folderMatches = services.filter(
     ({ unit }) => folder && (unit.unit.startsWith(folder) || unit.program === folder),
   );
-  const [only, ...others] = exact.length > 0 ? exact : alike;
-  return others.length === 0 ? only : undefined;
+  const [owner, ...otherOwners] = exactMatches.length > 0 ? exactMatches : folderMatches;
+  return otherOwners.length === 0 ? owner : undefined;
 };
 
 /** An upstream is a guess, because a configuration names it whether or not requests are passed to it. */
-const fromConfiguration: Source = (service, all, nodes) => {
+const fromConfiguration: NeedSource = (service, services, nodes) => {
   if (service.known?.configuration === undefined) return [];
   const { nodeAt } = placesOf(nodes);
   const needs = [...service.ports.keys()].flatMap((node) =>
     (configurationOn(nodes, node, service)?.upstreams ?? []).flatMap(({ host = '', port = 80, path }) => {
       const target = path ? node : (nodeAt(node, host) ?? '');
-      const there = all.filter(({ ports }) => ports.has(target));
+      const targetServices = services.filter(({ ports }) => ports.has(target));
       const owner = path
-        ? socketOwner(path, there)
-        : there.find((one) => one.ports.get(target)?.includes(port));
-      return owner ? found(owner.name, 'named in its configuration', !!path || isLoopback(host), true) : [];
+        ? socketOwner(path, targetServices)
+        : targetServices.find((foundNeed) => foundNeed.ports.get(target)?.includes(port));
+      const sameNode = Boolean(path) || isLoopback(host);
+      return owner ? needOn(owner.name, 'named in its configuration', { sameNode, guess: true }) : [];
     }),
   );
   // The first need for a service counts, and one on another node must win.
@@ -74,19 +87,19 @@ const fromConfiguration: Source = (service, all, nodes) => {
 };
 
 /** `After=` may be the only sign of a dependency that is reached over a Unix socket. */
-const fromOrdering: Source = (service, all) =>
-  all
+const fromOrdering: NeedSource = (service, services) =>
+  services
     .filter(
       (other) => service.unit.after.some((unit) => fits(other.unit.unit, unit)) && shareNode(service, other),
     )
-    .map(({ name }) => found(name, 'After=', true, true));
+    .map(({ name }) => needOn(name, 'After=', { sameNode: true, guess: true }));
 
-const fromClosedConnections: Source = ({ mayCall = [] }) =>
-  mayCall.map((name) => found(name, 'closed connections from its node', false, true));
+const fromClosedConnections: NeedSource = ({ mayCall = [] }) =>
+  mayCall.map((name) => needOn(name, 'closed connections from its node', { guess: true }));
 
 /** The sources of dependencies, the most reliable first. */
-const SOURCES: readonly Source[] = [
-  (...all) => fromKnownSoftware(...all).filter(({ need }) => !need.guess),
+const SOURCES: readonly NeedSource[] = [
+  (...args) => fromKnownSoftware(...args).filter(({ need }) => !need.guess),
   fromConnections,
   fromConfiguration,
   fromOrdering,
@@ -100,8 +113,12 @@ const withBackends = (
   service: DraftService,
   balancers: ReadonlyMap<string, readonly ServedBackend[]>,
 ): FoundNeed => {
-  const [own = [], called = []] = [balancers.get(service.name), balancers.get(need.service)];
-  const backends = own.length > 0 ? backendsWith(own, need.service) : backendsCalledBy(called, service);
+  const serviceBackends = balancers.get(service.name) ?? [];
+  const calleeBackends = balancers.get(need.service) ?? [];
+  const backends =
+    serviceBackends.length > 0
+      ? backendsWith(serviceBackends, need.service)
+      : backendsCalledBy(calleeBackends, service);
   return { need: backends.length > 0 ? { ...need, backends: [...backends] } : need, source };
 };
 
@@ -121,20 +138,22 @@ export const needsIn = (
   const dependencies = new Map(services.map((service) => [service.name, required(service)]));
   const needs = new Map(services.map(({ name }): [string, FoundNeed[]] => [name, []]));
   const leadsTo = (from: string, to: string): boolean =>
-    closure([from], (one) => dependencies.get(one) ?? []).includes(to);
+    closure([from], (name) => dependencies.get(name) ?? []).includes(to);
   const { nodeAt } = placesOf(nodes);
-  const balancers = new Map(services.map((one) => [one.name, servedBackends(one, services, nodes, nodeAt)]));
+  const balancers = new Map(
+    services.map((service) => [service.name, servedBackends(service, services, nodes, nodeAt)]),
+  );
   const candidates = SOURCES.flatMap((source) =>
     services
       .filter(({ known }) => !known?.observes || source === fromKnownSoftware)
-      .flatMap((service) => source(service, services, nodes).map((one) => ({ service, ...one }))),
+      .flatMap((service) => source(service, services, nodes).map((foundNeed) => ({ service, ...foundNeed }))),
   );
-  const isOnBalancer = ({ need }: FoundNeed): number => Math.sign(balancers.get(need.service)?.length ?? 0);
-  for (const { service, ...one } of candidates.toSorted((a, b) => isOnBalancer(a) - isOnBalancer(b))) {
-    const [name, other] = [service.name, one.need.service];
+  const balancerRank = ({ need }: FoundNeed): number => Math.sign(balancers.get(need.service)?.length ?? 0);
+  for (const { service, ...foundNeed } of candidates.toSorted((a, b) => balancerRank(a) - balancerRank(b))) {
+    const [name, other] = [service.name, foundNeed.need.service];
     if (dependencies.get(name)?.includes(other) || leadsTo(other, name)) continue;
     dependencies.get(name)?.push(other);
-    needs.get(name)?.push(withBackends(one, service, balancers));
+    needs.get(name)?.push(withBackends(foundNeed, service, balancers));
   }
   return needs;
 };

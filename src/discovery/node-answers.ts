@@ -31,6 +31,7 @@ export const seenPortSchema = z.object({
   port: portSchema,
   /** `moving`: on a floating address. `stray`: belongs to no watched service. `own`: belongs to a service. */
   sort: z.enum(['moving', 'stray', 'own']),
+  /** The port has, or probably has, clients. */
   isCalled: z.boolean(),
   /** The check that worked. Without it, the port is checked only while its node does not list it as open. */
   asked: z.object({ kind: z.enum(['http', 'tcp']), isFromNode: z.boolean() }).optional(),
@@ -115,9 +116,9 @@ const SOCKETS_PARTS = {
 };
 export const socketsLine = partsLine(SOCKETS_PARTS);
 
-const MOMENTS = 10;
+const MAX_SAMPLES = 10;
 /** Linux refuses a command line of 128 KiB. */
-const LINE_CHARS = 100_000;
+const MAX_LINE_LENGTH = 100_000;
 
 /**
  * Lists the connections to these addresses ten times within a second: some, such as the health checks of a load
@@ -125,23 +126,23 @@ const LINE_CHARS = 100_000;
  */
 export const connectionsLine = (addresses: readonly string[]): string => {
   // Link-local addresses are skipped, because each container adds one and the command line's length is limited.
-  const known = [...new Set(addresses)].flatMap((address) => {
+  const conditions = [...new Set(addresses)].flatMap((address) => {
     const version = /^fe80:/iu.test(address) ? 0 : isIP(address);
     return version === 0 ? [] : [`dst ${version === 6 ? `[${address}]` : address}`];
   });
   let chars = 0;
-  const fitting = known.filter(({ length }) => {
+  const fittingConditions = conditions.filter(({ length }) => {
     chars += length + ' or '.length;
-    return chars < LINE_CHARS;
+    return chars < MAX_LINE_LENGTH;
   });
-  const filter = `( ${fitting.join(' or ')} )`;
-  const list = [...SOCKETS, '-t', 'state', 'established', filter];
-  const length = Math.max(1, Math.min(MOMENTS, Math.floor(LINE_CHARS / filter.length)));
-  const moments = Array.from({ length }, () => [list, ['sleep', '0.1']]).flat();
-  return partsLine({ connections: moments });
+  const filter = `( ${fittingConditions.join(' or ')} )`;
+  const listCommand = [...SOCKETS, '-t', 'state', 'established', filter];
+  const length = Math.max(1, Math.min(MAX_SAMPLES, Math.floor(MAX_LINE_LENGTH / filter.length)));
+  const samples = Array.from({ length }, () => [listCommand, ['sleep', '0.1']]).flat();
+  return partsLine({ connections: samples });
 };
 
-const WORD_CHARS = 200;
+const MAX_VALUE_LENGTH = 200;
 
 const namesIn = (value = ''): readonly string[] => value.split(' ').filter((name) => isUnitName(name));
 
@@ -150,23 +151,23 @@ const SHORT_RUN_US = 60_000_000;
 /** `ExecMainCode` for a process that exited by itself and not by a signal (CLD_EXITED). */
 const EXITED = '1';
 
-const timeUs = (properties: Properties, of: string): number =>
-  Number(properties.get(`${of}TimestampMonotonic`));
+const timeUs = (properties: Properties, event: string): number =>
+  Number(properties.get(`${event}TimestampMonotonic`));
 
 const isDone = (properties: Properties): boolean => {
   const [beganUs, endedUs] = [timeUs(properties, 'ExecMainStart'), timeUs(properties, 'ExecMainExit')];
-  const ranUs = endedUs - beganUs;
+  const runtimeUs = endedUs - beganUs;
   // A unit that is stopped ceases to be active before its process ends, and many servers then exit with 0.
-  const leftUs = timeUs(properties, 'ActiveExit');
-  const wasStopped = leftUs > beganUs && leftUs < endedUs;
+  const deactivatedUs = timeUs(properties, 'ActiveExit');
+  const wasStopped = deactivatedUs > beganUs && deactivatedUs < endedUs;
   return (
     !wasStopped &&
     properties.get('RemainAfterExit') !== 'yes' &&
     properties.get('ActiveState') === 'inactive' &&
     properties.get('ExecMainCode') === EXITED &&
     properties.get('ExecMainStatus') === '0' &&
-    ranUs >= 0 &&
-    ranUs < SHORT_RUN_US
+    runtimeUs >= 0 &&
+    runtimeUs < SHORT_RUN_US
   );
 };
 
@@ -180,12 +181,14 @@ const runsWithoutFile = (properties: Properties): boolean =>
 type Owners = ReadonlyMap<string, readonly string[]>;
 
 const ownersIn = (lines: readonly string[]): Owners => {
-  const owned = lines.flatMap((line) => {
+  const entries = lines.flatMap((line) => {
     const [, owner, folder] = /^([\w.-]+) (\/var\/lib\/[\w.-]+)$/u.exec(line) ?? [];
     return owner === undefined || folder === undefined ? [] : [{ owner, folder }];
   });
-  const byOwner = Map.groupBy(owned, ({ owner }) => owner);
-  return new Map([...byOwner].map(([owner, all]) => [owner, all.map(({ folder }) => folder).toSorted()]));
+  const byOwner = Map.groupBy(entries, ({ owner }) => owner);
+  return new Map(
+    [...byOwner].map(([owner, ownedFolders]) => [owner, ownedFolders.map(({ folder }) => folder).toSorted()]),
+  );
 };
 
 /** Picks `mysql` from `mysql` and `mysql-files`. Undefined if the account owns unrelated folders, as root does. */
@@ -213,18 +216,20 @@ const unitOf = (
   accounts?: ReadonlyMap<string, string>,
   { isBootRecent, listedUs }: ReadAt = { isBootRecent: false, listedUs: Infinity },
 ): FoundUnit | undefined => {
-  const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', WORD_CHARS);
+  const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', MAX_VALUE_LENGTH);
   const unit = get('Id');
   if (!isUnitName(unit)) return undefined;
   const [beganUs, readyUs] = [timeUs(properties, 'InactiveExit'), timeUs(properties, 'ActiveEnter')];
   const tookMs = (readyUs - beganUs) / 1000;
+  const wantedBy = properties.get('WantedBy');
+  const isUnwanted = (wantedBy === '' || wantedBy === 'graphical.target') && !get('RequiredBy');
   const hasJob = Number.parseInt(get('Job'), 10) > 0;
   // A step that has finished since the processes were listed is still in that list.
   const hasProcesses =
     get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > listedUs);
   return {
     unit,
-    description: sanitiseMessage(properties.get('Description') ?? '', WORD_CHARS),
+    description: sanitiseMessage(properties.get('Description') ?? '', MAX_VALUE_LENGTH),
     type: get('Type') || undefined,
     load: get('LoadState'),
     active: get('ActiveState'),
@@ -237,8 +242,7 @@ const unitOf = (
     file: get('FragmentPath'),
     ...(runsWithoutFile(properties) && { runsWithoutFile: true }),
     ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
-    ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') &&
-      !get('RequiredBy') && { isUnwanted: true }),
+    ...(isUnwanted && { isUnwanted }),
     wantedBy: [...namesIn(properties.get('WantedBy')), ...namesIn(properties.get('RequiredBy'))],
     ...(hasJob && isBootRecent && !(readyUs > 0) && { isStartingAtBoot: true }),
     ...((hasJob || beganUs > 0 || timeUs(properties, 'Condition') > 0) && { wasRequested: true }),
@@ -258,8 +262,8 @@ const unitOf = (
 
 /** Creates a unit with default properties, for a remembered service that no node reports now. */
 export const placeholderUnit = (unit: string, description: string): FoundUnit | undefined => {
-  const found = unitOf(new Map(Object.entries({ Id: 'untold.service', Description: description })));
-  return found && { ...found, unit };
+  const defaults = unitOf(new Map(Object.entries({ Id: 'placeholder.service', Description: description })));
+  return defaults && { ...defaults, unit };
 };
 
 /** The time since the first unit started, ms; 0 if unknown. The uptime alone may be that of a container's host. */
@@ -269,14 +273,14 @@ const bootAgeMs = (uptimeUs: number, units: readonly Properties[]): number => {
   return Math.max(0, (uptimeUs - firstUs) / 1000) || 0;
 };
 
-/** The services of one node; undefined when the answer was cut off. */
+/** The services of one node; undefined when the output was truncated. */
 export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   // The output for user units has no other part, so only `units` must be complete.
   const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
   if (status !== 'complete') return undefined;
   const uptimeUs = Number.parseFloat(parseParts(text, UNITS_PARTS).parts.uptime[0] ?? '') * 1e6;
-  const owned = parseParts(text, { owners: UNITS_PARTS.owners, units: UNITS_PARTS.units }).parts.owners;
-  const [owners, accounts] = [ownersIn(owned), accountsIn(owned)];
+  const ownerLines = parseParts(text, { owners: UNITS_PARTS.owners, units: UNITS_PARTS.units }).parts.owners;
+  const [owners, accounts] = [ownersIn(ownerLines), accountsIn(ownerLines)];
   const blocks = blocksIn(parts.units).map((block) => new Map(pairsIn(block)));
   const ageMs = bootAgeMs(uptimeUs, blocks);
   // Without an age, the uptime is unknown or is not on the clock of the units.
@@ -290,28 +294,28 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
 };
 
 /** Where an account keeps its unit files, and where systemd puts those that it makes of descriptions of containers. */
-const OF_ACCOUNT = /\/\.config\/systemd\/user\/|^\/run\/user\/\d+\/systemd\/generator\//u;
+const USER_UNIT_FOLDER = /\/\.config\/systemd\/user\/|^\/run\/user\/\d+\/systemd\/generator\//u;
 
 /** The units that the account itself has installed; none when it has no systemd. */
 export const parseUserUnits = (text: string): readonly FoundUnit[] =>
   (parseUnits(text) ?? [])
-    .filter(({ file, unitFile }) => OF_ACCOUNT.test(file) && /^(?:enabled|generated)/u.test(unitFile))
-    .map((found) => ({
-      ...found,
-      unit: userUnit(found.unit),
-      requires: found.requires.map(userUnit),
-      wants: found.wants.map(userUnit),
-      after: found.after.map(userUnit),
+    .filter(({ file, unitFile }) => USER_UNIT_FOLDER.test(file) && /^(?:enabled|generated)/u.test(unitFile))
+    .map((unit) => ({
+      ...unit,
+      unit: userUnit(unit.unit),
+      requires: unit.requires.map(userUnit),
+      wants: unit.wants.map(userUnit),
+      after: unit.after.map(userUnit),
     }));
 
 /** Returns the system or user service in whose control group the socket was opened. */
 const ownerOf = ({ detail }: SocketRow): string | undefined => {
   const group = detail('cgroup');
   if (!group?.startsWith('/')) return undefined;
-  const [ofNode = '', ofAccount] = group.split(/\/user@\d+\.service\//u);
-  const inside = ofAccount ?? (ofNode.startsWith('/user.slice/') ? '' : ofNode);
-  const unit = inside.split('/').findLast((name) => name.endsWith('.service') && isUnitName(name));
-  return unit !== undefined && ofAccount !== undefined ? userUnit(unit) : unit;
+  const [systemPath = '', userPath] = group.split(/\/user@\d+\.service\//u);
+  const unitPath = userPath ?? (systemPath.startsWith('/user.slice/') ? '' : systemPath);
+  const unit = unitPath.split('/').findLast((name) => name.endsWith('.service') && isUnitName(name));
+  return unit !== undefined && userPath !== undefined ? userUnit(unit) : unit;
 };
 
 const connectionsIn = (lines: readonly string[]): readonly Connection[] =>
@@ -339,13 +343,13 @@ export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
 };
 
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;
-const ADDED = / secondary |\/32 scope global (?!lo|dynamic)/u;
+const SECONDARY_ADDRESS = / secondary |\/32 scope global (?!lo|dynamic)/u;
 
 export type FoundSockets = {
   readonly addresses: readonly string[];
   /** The addresses that were added to an interface beside its own, as a floating address is. */
   readonly addedAddresses?: readonly string[];
-  /** The addresses in earlier answers. Another node may have them now. */
+  /** The addresses in earlier readings. Another node may have them now. */
   readonly formerAddresses?: readonly string[];
   /** The TCP ports on which anything listens. */
   readonly open: ReadonlySet<number>;
@@ -356,7 +360,7 @@ export type FoundSockets = {
   readonly closed: readonly Ends[];
 };
 
-/** The sockets of one node; undefined when the answer was cut off. */
+/** The sockets of one node; undefined when the output was truncated. */
 export const parseSockets = (text: string): FoundSockets | undefined => {
   const { status, parts } = parseParts(text, SOCKETS_PARTS);
   if (status !== 'complete') return undefined;
@@ -366,7 +370,9 @@ export const parseSockets = (text: string): FoundSockets | undefined => {
   });
   return {
     addresses: parts.addresses.flatMap((line) => ADDRESS.exec(line)?.[1] ?? []),
-    addedAddresses: parts.addresses.flatMap((line) => (ADDED.test(line) && ADDRESS.exec(line)?.[1]) || []),
+    addedAddresses: parts.addresses.flatMap(
+      (line) => (SECONDARY_ADDRESS.test(line) && ADDRESS.exec(line)?.[1]) || [],
+    ),
     open: new Set(portsIn(parts.open)),
     // Where the kernel mixes both kinds of control groups, each owner is `unreachable`.
     listeners: parts.listeners.some((line) => line.includes('cgroup:/')) ? listeners : undefined,
@@ -375,7 +381,7 @@ export const parseSockets = (text: string): FoundSockets | undefined => {
   };
 };
 
-/** The answer to `connectionsLine`; undefined when it was cut off. */
+/** Parses the output of `connectionsLine`; undefined when it was cut off. */
 export const parseConnections = (text: string): readonly Connection[] | undefined => {
   const { status, parts } = parseParts(text, { connections: [] });
   return status === 'complete' ? connectionsIn(parts.connections) : undefined;

@@ -15,9 +15,11 @@ import type { Prober } from '../observe/checks/prober.ts';
 import type { FoundUnit } from './found-unit.ts';
 
 type Probe = Prober['probe'];
-const resultSchema = z.custom<ProbeResult>((one) => isJsonObject(one) && isJsonObject(one.phases));
+const resultSchema = z.custom<ProbeResult>((value) => isJsonObject(value) && isJsonObject(value.phases));
 /** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
 const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
+const MAX_FILE_KIB = 16 * 1024;
+
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
 const NOT_SENT = {
@@ -50,7 +52,7 @@ const protocolTest = (target: CheckTarget): CheckTarget => ({
 });
 
 /**
- * The kinds of request that the result of a `protocolTest` rules out. An answer in words is neither HTTP nor TLS. A port
+ * The kinds of request that the result of a `protocolTest` rules out. A plain-text response is neither HTTP nor TLS. A port
  * for TLS answers with a binary alert, or only closes the connection.
  */
 const ruledOutBy = (result: ProbeResult): readonly string[] => {
@@ -92,55 +94,66 @@ const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult
  * restart of the unit or a change of `settings` makes it a new request. An invalid `file` counts as empty.
  */
 export const skipRejected = (probe: Probe, file: string, now: () => number, settings: () => unknown) => {
-  const read = readSafeText(file, NO_OTHERS, 16 * 1024);
-  const saved = tryRead(() => fileSchema.parse(new Map('text' in read ? JSON.parse(read.text) : [])));
+  const content = readSafeText(file, NO_OTHERS, MAX_FILE_KIB);
+  const saved = tryRead(() => fileSchema.parse(new Map('text' in content ? JSON.parse(content.text) : [])));
   const rejections: z.infer<typeof fileSchema> = saved.ok ? saved.value : new Map();
   const keyOf = (target: CheckTarget, unit: FoundUnit | undefined): string => {
     const request = [target, unit?.unit, unit?.readyUs, settings()];
     return hash('sha256', inspect(request, { depth: null, maxStringLength: null }));
   };
-  const remembered = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined => {
-    const before = rejections.get(keyOf(target, unit));
-    return before && before.firstMs <= now() && now() < before.untilMs ? before.result : undefined;
+  const savedRejection = (target: CheckTarget, unit: FoundUnit | undefined): ProbeResult | undefined => {
+    const rejection = rejections.get(keyOf(target, unit));
+    return rejection && rejection.firstMs <= now() && now() < rejection.untilMs
+      ? rejection.result
+      : undefined;
   };
+
+  const saveRejection = (key: string, result: ProbeResult, earlierFirstMs = Infinity): void => {
+    const firstMs = Math.min(now(), earlierFirstMs);
+    // Repeated failed logins look like an attack, and a port keeps its protocol. Both get the longest pause at once.
+    const minPauseMs = result.answer?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
+    const pauseMs = Math.min(PAUSE.maxMs, Math.max(minPauseMs, PAUSE.factor * (now() - firstMs)));
+    rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
+    for (const [oldKey, { untilMs }] of rejections)
+      if (now() - untilMs > PAUSE.maxMs) rejections.delete(oldKey);
+    saveState(file, [...rejections]);
+  };
+
   const send = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
-    const earlier = remembered(target, unit);
+    const earlier = savedRejection(target, unit);
     if (earlier !== undefined) return earlier;
     const key = keyOf(target, unit);
-    const before = rejections.get(key);
-    const known = unit && knownSoftware(unit.unit, unit.program);
-    const isUsualPort = known?.checks.some((check) => check.port === target.port) === true;
-    const mayBeForeign = known?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
-    const result = await (mayBeForeign ? probeIfHttp(probe, target, signal) : probe(target, signal));
+    const rejection = rejections.get(key);
+    const software = unit && knownSoftware(unit.unit, unit.program);
+    const isUsualPort = software?.checks.some((check) => check.port === target.port) === true;
+    const mayNotBeHttp =
+      software?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
+    const result = await (mayNotBeHttp ? probeIfHttp(probe, target, signal) : probe(target, signal));
     const isIgnored = await ignoresHttp(probe, target, result, signal);
-    const isTestAnswered = target.greetingMs !== undefined && result.ok;
-    if (signal.aborted || !(isIgnored || isTestAnswered || isRejection(result, isUsualPort))) return result;
-    const firstMs = Math.min(now(), before?.firstMs ?? Infinity);
-    // Repeated failed logins look like an attack, and a port keeps its protocol. Both get the longest pause at once.
-    const leastMs = result.answer?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
-    const pauseMs = Math.min(PAUSE.maxMs, Math.max(leastMs, PAUSE.factor * (now() - firstMs)));
-    rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
-    for (const [old, { untilMs }] of rejections) if (now() - untilMs > PAUSE.maxMs) rejections.delete(old);
-    saveState(file, [...rejections]);
+    const isProtocolTestDone = target.greetingMs !== undefined && result.ok;
+    const mustNotRepeat = isIgnored || isProtocolTestDone || isRejection(result, isUsualPort);
+    if (!signal.aborted && mustNotRepeat) saveRejection(key, result, rejection?.firstMs);
     return result;
   };
+
   /** Tests the protocol of a port. Returns the result that stands for the request if it must not be sent. */
-  const instead = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit) => {
+  const substituteResult = async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit) => {
     const test = protocolTest(target);
     const { kind } = target.spec;
-    const result = kind === 'http' ? await send(test, signal, unit) : remembered(test, unit);
+    const result = kind === 'http' ? await send(test, signal, unit) : savedRejection(test, unit);
     if (result === undefined) return undefined;
     // The request would time out as well. Only the timeout of a program that ignores HTTP is remembered.
     if (!result.ok && result.failure.kind === 'timeout' && result.phases.firstByteMs === undefined)
       return result;
     return ruledOutBy(result).includes(kind) ? { ...NOT_SENT, atMs: now() } : undefined;
   };
+
   return async (target: CheckTarget, signal: AbortSignal, unit?: FoundUnit): Promise<ProbeResult> => {
     // A server logs plain HTTP on a port for TLS as a failed handshake.
     const isTls = unit?.configuration?.sites.some((site) => site.isTls && site.port === target.port);
     if (isTls && target.spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
-    const known = unit && knownSoftware(unit.unit, unit.program);
-    const isGuess = (known === undefined || known.hasNoChecks) && target.spec.kind.startsWith('http');
-    return (isGuess && (await instead(target, signal, unit))) || send(target, signal, unit);
+    const software = unit && knownSoftware(unit.unit, unit.program);
+    const isGuess = (software === undefined || software.hasNoChecks) && target.spec.kind.startsWith('http');
+    return (isGuess && (await substituteResult(target, signal, unit))) || send(target, signal, unit);
   };
 };

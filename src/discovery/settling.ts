@@ -4,10 +4,10 @@
  */
 
 import { hasFailed, isRunning } from '../model/unit.ts';
-import type { NodeFindings } from './draft.ts';
+import type { DiscoveryResult } from './discovery-result.ts';
 import type { FoundUnit } from './found-unit.ts';
 import { isCandidate, isDaemon, isPulledInDaemon, isWritten, mayBeStep } from './intent.ts';
-import type { DiscoveryResult } from './write-files.ts';
+import type { NodeFindings } from './node-findings.ts';
 
 /**
  * Returns true while a service or a step of the node awaits its first start. A step from a package is ignored, because

@@ -30,15 +30,15 @@ type Relation = (typeof RELATIONS)[number];
 
 /** Returns `unit` with the dependencies of all its `copies`. A join step, for example, may be absent on the first node. */
 export const withRelationsOf = (unit: FoundUnit, copies: readonly FoundUnit[]): FoundUnit => {
-  const all = (relation: Relation) => [...new Set(copies.flatMap((copy) => copy[relation]))].toSorted();
-  return { ...unit, requires: all('requires'), wants: all('wants'), after: all('after') };
+  const unionOf = (relation: Relation) => [...new Set(copies.flatMap((copy) => copy[relation]))].toSorted();
+  return { ...unit, requires: unionOf('requires'), wants: unionOf('wants'), after: unionOf('after') };
 };
 
 const refersTo = (from: FoundUnit, to: FoundUnit, relations: readonly Relation[]): boolean =>
   relations.some((relation) => from[relation].some((name) => fits(to.unit, name)));
 
-const areRelated = (one: FoundUnit, other: FoundUnit, relations: readonly Relation[] = RELATIONS): boolean =>
-  refersTo(one, other, relations) || refersTo(other, one, relations);
+const areRelated = (unit: FoundUnit, other: FoundUnit, relations: readonly Relation[] = RELATIONS): boolean =>
+  refersTo(unit, other, relations) || refersTo(other, unit, relations);
 
 /**
  * Packages bring many one-shot units that have nothing to do with the cluster. Such a unit is a step only if it pulls
@@ -47,13 +47,14 @@ const areRelated = (one: FoundUnit, other: FoundUnit, relations: readonly Relati
 const belongsToCluster = (unit: FoundUnit, services: readonly Service[]): boolean =>
   isWritten(unit) || services.some((service) => areRelated(unit, service.unit, ['requires', 'wants']));
 
-const wordsOf = ({ unit }: FoundUnit): readonly string[] => unit.replace(/\.service$/u, '').split(/[-_.@]/u);
+const nameParts = ({ unit }: FoundUnit): readonly string[] =>
+  unit.replace(/\.service$/u, '').split(/[-_.@]/u);
 
 /** Counts the words with which both unit names begin: 1 for `rabbitmq-join` and `rabbitmq-server`. */
-const commonWords = (one: FoundUnit, other: FoundUnit): number => {
-  const others = wordsOf(other);
-  const firstDifferent = wordsOf(one).findIndex((word, index) => word !== others[index]);
-  return firstDifferent === -1 ? wordsOf(one).length : firstDifferent;
+const commonPrefixLength = (unit: FoundUnit, other: FoundUnit): number => {
+  const otherParts = nameParts(other);
+  const firstDifferent = nameParts(unit).findIndex((part, index) => part !== otherParts[index]);
+  return firstDifferent === -1 ? nameParts(unit).length : firstDifferent;
 };
 
 /**
@@ -65,15 +66,17 @@ const preparedService = (
   steps: readonly DraftStep[],
   services: readonly Service[],
 ): Service | undefined => {
-  const following = closure([unit], (one) =>
-    steps.flatMap((other) => (refersTo(other.unit, one, ['after']) ? other.unit : [])),
+  const stepAndSuccessors = closure([unit], (earlierUnit) =>
+    steps.flatMap((other) => (refersTo(other.unit, earlierUnit, ['after']) ? other.unit : [])),
   );
+  /** Scores the signs that the step prepares this service, the strongest first. */
   const evidenceFor = (service: Service): readonly number[] => [
-    commonWords(unit, service.unit),
+    commonPrefixLength(unit, service.unit),
     Number(refersTo(service.unit, unit, ['requires', 'wants'])),
     Number(refersTo(service.unit, unit, ['after'])),
-    Number(refersTo(unit, service.unit, ['requires']) && following.length === 1),
-    Number(following.some((step) => refersTo(service.unit, step, RELATIONS))),
+    // The list includes the step itself, so a length of 1 means that no step follows it.
+    Number(refersTo(unit, service.unit, ['requires']) && stepAndSuccessors.length === 1),
+    Number(stepAndSuccessors.some((step) => refersTo(service.unit, step, RELATIONS))),
     Number(areRelated(unit, service.unit)),
   ];
   const candidates = services.filter(
@@ -84,24 +87,24 @@ const preparedService = (
 
 /** Returns the steps, sorted by unit name. `namesFor` gives each of their units a name that no service has. */
 export const stepsIn = (
-  found: readonly NodeUnits[],
+  nodes: readonly NodeUnits[],
   services: readonly Service[],
   namesFor: (units: readonly string[]) => ReadonlyMap<string, string>,
 ): readonly DraftStep[] => {
   const isService = ({ unit }: FoundUnit): boolean => services.some((one) => fits(one.unit.unit, unit));
   // A unit that is enabled only for the next boot or for the shutdown is no step. Otherwise the fix would run it.
-  const places = found.flatMap(({ node, units }) =>
+  const instances = nodes.flatMap(({ node, units }) =>
     units
       .filter((unit) => mayBeStep(unit) && unit.wasRequested && !isService(unit))
       .map((unit) => ({ node, unit })),
   );
-  const merged = groupsOf(places, ({ unit }) => unit.unit)
-    .map((same) => ({
+  const merged = groupsOf(instances, ({ unit }) => unit.unit)
+    .map((copies) => ({
       unit: withRelationsOf(
-        same[0].unit,
-        same.map(({ unit }) => unit),
+        copies[0].unit,
+        copies.map(({ unit }) => unit),
       ),
-      nodes: same.map(({ node }) => node),
+      nodes: copies.map(({ node }) => node),
     }))
     .filter(({ unit }) => belongsToCluster(unit, services))
     .toSorted((a, b) => a.unit.unit.localeCompare(b.unit.unit));

@@ -7,7 +7,7 @@ import type { Draft } from './draft.ts';
 
 export type UnitRelations = Readonly<Record<'requires' | 'wants' | 'after', readonly UnitName[]>>;
 
-type Edge = { readonly from: UnitName; readonly to: UnitName; readonly by: keyof UnitRelations };
+type Edge = { readonly from: UnitName; readonly to: UnitName; readonly relation: keyof UnitRelations };
 
 /** Drops duplicates, and each edge that would close a cycle with earlier ones. */
 const withoutCycles = (edges: readonly Edge[]): readonly Edge[] => {
@@ -30,23 +30,27 @@ export const relationsIn = ({
   minor = [],
 }: Draft): ((unit: UnitName) => UnitRelations) => {
   const sources = [...services, ...steps].map(({ unit }) => unit);
-  const started = new Set(sources.map(({ unit }) => unit));
-  const watched = started.union(new Set(minor.flatMap(({ unit, isJob }) => (isJob ? [] : unit.unit))));
-  const edgesOf = (by: Edge['by'], among: ReadonlySet<UnitName>): readonly Edge[] =>
-    sources.flatMap((unit) => unit[by].flatMap((to) => (among.has(to) ? { from: unit.unit, to, by } : [])));
-  const ordering = withoutCycles(edgesOf('after', started));
+  const serviceAndStepUnits = new Set(sources.map(({ unit }) => unit));
+  const watchedUnits = serviceAndStepUnits.union(
+    new Set(minor.flatMap(({ unit, isJob }) => (isJob ? [] : unit.unit))),
+  );
+  const edgesOf = (relation: Edge['relation'], allowedTargets: ReadonlySet<UnitName>): readonly Edge[] =>
+    sources.flatMap((unit) =>
+      unit[relation].flatMap((to) => (allowedTargets.has(to) ? { from: unit.unit, to, relation } : [])),
+    );
+  const ordering = withoutCycles(edgesOf('after', serviceAndStepUnits));
   const isOrdered = ({ from, to }: Edge): boolean =>
-    ordering.some((one) => one.from === from && one.to === to);
-  const requirements = edgesOf('requires', watched);
-  const pulling = withoutCycles([
+    ordering.some((edge) => edge.from === from && edge.to === to);
+  const requirements = edgesOf('requires', watchedUnits);
+  const pullInEdges = withoutCycles([
     ...requirements.filter(isOrdered),
     ...requirements,
-    ...edgesOf('wants', watched),
+    ...edgesOf('wants', watchedUnits),
   ]);
-  const byUnit = Map.groupBy([...ordering, ...pulling], ({ from }) => from);
+  const byUnit = Map.groupBy([...ordering, ...pullInEdges], ({ from }) => from);
   return (unit) => {
-    const targets = (wanted: Edge['by']) =>
-      (byUnit.get(unit) ?? []).flatMap(({ to, by }) => (by === wanted ? to : []));
+    const targets = (wantedRelation: Edge['relation']) =>
+      (byUnit.get(unit) ?? []).flatMap(({ to, relation }) => (relation === wantedRelation ? to : []));
     return { requires: targets('requires'), wants: targets('wants'), after: targets('after') };
   };
 };
@@ -57,9 +61,11 @@ export const bootChain = (
   relationsOf: (unit: UnitName) => UnitRelations,
 ): readonly UnitName[] => {
   const stepsOf = (service: string | undefined) => steps.filter((step) => step.service === service);
-  const prepared = services.filter(({ name, unit }) => stepsOf(name).length > 0 && !isPattern(unit.unit));
+  const servicesWithSteps = services.filter(
+    ({ name, unit }) => stepsOf(name).length > 0 && !isPattern(unit.unit),
+  );
   const members = new Set(
-    [...prepared.flatMap((service) => [service, ...stepsOf(service.name)]), ...steps].map(
+    [...servicesWithSteps.flatMap((service) => [service, ...stepsOf(service.name)]), ...steps].map(
       ({ unit }) => unit.unit,
     ),
   );

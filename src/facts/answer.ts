@@ -1,4 +1,7 @@
-/** Interprets a health answer: its fields, compared with the topology, and its certificate. */
+/**
+ * Interprets the response to a health check. The topology lists the fields of the response body and what each one
+ * means, such as a status or a Raft role. This file derives the faults from them, and classifies failed checks. Pure.
+ */
 import type { BodyField, JsonScalar } from '../model/checks/check-kind.ts';
 import { fieldsOf, kindOf, valuesOf } from '../model/checks/kinds.ts';
 import type { RaftRole } from '../model/cluster.ts';
@@ -10,9 +13,9 @@ import { INACTIVE, raftRole } from '../model/votes.ts';
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 
 export type AnswerVerdict = {
-  /** The fault, or a remark about a healthy service; usually undefined. */
+  /** The fault, or a note about a healthy service; usually undefined. */
   readonly reason?: ReasonOf<'answer' | 'no-field'>;
-  /** The services that the answer reports as disconnected. */
+  /** The services that the response reports as disconnected. */
   readonly brokenLinks: readonly ServiceName[];
   readonly raft?: RaftRole;
   readonly clusterSize?: number;
@@ -21,14 +24,14 @@ export type AnswerVerdict = {
 /** Whether the service answered, but not as expected. All other kinds of failure count towards down. */
 export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind === 'status' || kind === 'body';
 
-/** Whether no answer came at all. The remaining kinds have a specific cause, such as a certificate. */
+/** Whether no response came at all. The remaining kinds have a specific cause, such as a certificate. */
 export const isSilence = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns' || kind === 'hung';
 
 /** Whether the service answers, but not on a new connection from this host. */
 export const isShutOut = (kind: string | undefined): boolean => kind === 'only-old' || kind === 'only-local';
 
-/** Why a poll brought no answer. `readAnswer` reads wrong answers. */
+/** Converts the failure of a check to the reason for a verdict. `readAnswer` gives the details of a wrong response. */
 export const failureReason = ({ kind, detail }: Failure): Reason => {
   switch (kind) {
     case 'timeout':
@@ -64,12 +67,16 @@ const isExpected = (field: BodyField, value: JsonScalar): boolean =>
     ? String(value) === field.equals
     : field.oneOf === undefined || field.oneOf.includes(String(value));
 
-/** Whether the answer shows the fault that this field stands for. */
+/** Whether the response shows the fault that this field stands for. */
 export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonScalar>>): boolean => {
   const { name, atLeast, unless = {} } = field;
   const value = Object.hasOwn(json, name) ? json[name] : undefined;
   if (value === undefined || !isExpected(field, value)) return false;
-  if (Object.entries(unless).some(([other, exempting]) => String(json[other] ?? false) === exempting))
+  if (
+    Object.entries(unless).some(
+      ([otherField, exemptValue]) => String(json[otherField] ?? false) === exemptValue,
+    )
+  )
     return false;
   return (
     atLeast === undefined || Number(value) >= Number(typeof atLeast === 'string' ? json[atLeast] : atLeast)
@@ -85,81 +92,119 @@ const faultDetailsOf = ({ otherwise, means = otherwise, refuses, byPeer, remedy 
 });
 
 /** Whether the topology accepts a member in this role; without a list, every role but `removed`. */
-const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
-  oneOf === undefined ? role !== 'removed' : oneOf.some((word) => raftRole(word) === role);
+const isAcceptedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
+  oneOf === undefined ? role !== 'removed' : oneOf.some((name) => raftRole(name) === role);
 
-const isWord = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
+/** Whether the value means something without the name of its field, unlike a number or a boolean. */
+const isSelfExplanatory = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
 
 /** Maps a reported value to a role name through the field's `roles`; undefined if they do not list the value. */
-const roleWord = ({ roles }: BodyField, answered: string): string | undefined => {
-  if (roles === undefined) return answered;
-  return Object.hasOwn(roles, answered) ? roles[answered] : undefined;
+const roleNameOf = ({ roles }: BodyField, value: string): string | undefined => {
+  if (roles === undefined) return value;
+  return Object.hasOwn(roles, value) ? roles[value] : undefined;
 };
 
-const readFields = (
-  fields: readonly BodyField[],
-  json: Readonly<Record<string, JsonScalar>>,
-): Omit<AnswerVerdict, 'reason'> & { readonly flaws: readonly AnswerFlaw[]; readonly missing?: string } => {
-  const flaws: AnswerFlaw[] = [];
-  const brokenLinks: ServiceName[] = [];
-  let missing: string | undefined;
-  let raft: RaftRole | undefined;
-  let clusterSize: number | undefined;
-  let statusFlaw: AnswerFlaw | undefined;
-  let isInactive = false;
+type JsonBody = Readonly<Record<string, JsonScalar>>;
 
+/** What the fields of one response have shown so far. Each `read…Field` function adds to it. */
+type BodyReading = {
+  readonly faults: AnswerFlaw[];
+  readonly disconnectedServices: ServiceName[];
+  /** The fault in the overall status, which is less specific than `faults`. */
+  statusFault?: AnswerFlaw;
+  missingStatusField?: string;
+  raft?: RaftRole;
+  /** The member reports that it is inactive, and so has no role. */
+  isInactive: boolean;
+  clusterSize?: number;
+};
+
+const readStatusField = (
+  reading: BodyReading,
+  field: BodyField,
+  value: JsonScalar | undefined,
+  allFields: readonly BodyField[],
+): void => {
+  if (value === undefined) {
+    // A response without the field still proves that the service runs: it is mentioned, but is not a failure.
+    reading.missingStatusField = field.name;
+    return;
+  }
+  if (isExpected(field, value)) return;
+  const status = String(value);
+  const needsFieldName =
+    allFields.filter(({ role }) => role === 'status').length > 1 || !isSelfExplanatory(status);
+  reading.statusFault = {
+    kind: 'status',
+    value: status,
+    ...(needsFieldName && { field: field.name }),
+    ...faultDetailsOf(field),
+  };
+};
+
+const readFaultField = (reading: BodyReading, field: BodyField, json: JsonBody): void => {
+  if (!hasFault(field, json)) return;
+  // The value is left out of the fault, because it may differ in each response.
+  reading.statusFault = { kind: 'status', value: 'reported', field: field.name, ...faultDetailsOf(field) };
+};
+
+/** Reads a field that reports whether the service is connected to one of its dependencies. */
+const readDependencyField = (reading: BodyReading, field: BodyField, value: JsonScalar | undefined): void => {
+  if (value === undefined || isExpected(field, value)) return;
+  reading.faults.push({ kind: 'link', field: field.name, value: String(value) });
+  if (field.service !== undefined) reading.disconnectedServices.push(field.service);
+};
+
+/** Reads the member's role in its group. The first field that gives a role decides. */
+const readRoleField = (
+  reading: BodyReading,
+  field: BodyField,
+  value: JsonScalar | undefined,
+  json: JsonBody,
+): void => {
+  if (reading.raft !== undefined || reading.isInactive) return;
+  const roleName = value === undefined ? undefined : roleNameOf(field, String(value));
+  if (roleName === undefined) {
+    // A field with `roles` covers only some of the roles, so a later field may still give one.
+    if (field.roles === undefined) reading.faults.push({ kind: 'no-role', field: field.name });
+    return;
+  }
+  if (roleName.toLowerCase() === INACTIVE) {
+    reading.isInactive = true;
+    // A status field may give the reason.
+    reading.statusFault ??= { kind: 'status', value: INACTIVE };
+    return;
+  }
+  const role = raftRole(roleName);
+  reading.raft = role;
+  if (role === 'candidate') {
+    reading.faults.unshift({ kind: 'no-leader', ...(typeof json.term === 'number' && { term: json.term }) });
+  } else if (role === undefined || !isAcceptedRole(field, role)) {
+    reading.faults.push({ kind: 'role', field: field.name, value: roleName });
+  }
+};
+
+const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading => {
+  const reading: BodyReading = { faults: [], disconnectedServices: [], isInactive: false };
   for (const field of fields) {
     const value = Object.hasOwn(json, field.name) ? json[field.name] : undefined;
     switch (field.role) {
       case 'status':
-        // An answer without the field still proves that the service runs: it is mentioned, but is not a failure.
-        if (value === undefined) missing = field.name;
-        else if (!isExpected(field, value)) {
-          const answered = String(value);
-          const isNamed = fields.filter(({ role }) => role === 'status').length > 1 || !isWord(answered);
-          statusFlaw = {
-            kind: 'status',
-            value: answered,
-            ...(isNamed && { field: field.name }),
-            ...faultDetailsOf(field),
-          };
-        }
+        readStatusField(reading, field, value, fields);
         break;
       case 'fault':
-        // The value is left out of the flaw, because it may differ in each answer.
-        if (hasFault(field, json))
-          statusFlaw = { kind: 'status', value: 'reported', field: field.name, ...faultDetailsOf(field) };
+        readFaultField(reading, field, json);
         break;
       case 'link':
-        if (value === undefined || isExpected(field, value)) break;
-        flaws.push({ kind: 'link', field: field.name, value: String(value) });
-        if (field.service !== undefined) brokenLinks.push(field.service);
+        readDependencyField(reading, field, value);
         break;
-      case 'raft': {
-        const answered = value === undefined ? undefined : String(value);
-        const reported = answered === undefined ? undefined : roleWord(field, answered);
-        // An earlier field has given the role, or a later one may.
-        if (raft !== undefined || isInactive || (field.roles !== undefined && reported === undefined)) break;
-        if (reported?.toLowerCase() === INACTIVE) {
-          isInactive = true;
-          // A status field may say why.
-          statusFlaw ??= { kind: 'status', value: INACTIVE };
-          break;
-        }
-        const role = reported === undefined ? undefined : raftRole(reported);
-        if (reported === undefined) flaws.push({ kind: 'no-role', field: field.name });
-        else if (role === 'candidate') {
-          flaws.unshift({ kind: 'no-leader', ...(typeof json.term === 'number' && { term: json.term }) });
-        } else if (role === undefined || !isWantedRole(field, role)) {
-          flaws.push({ kind: 'role', field: field.name, value: reported });
-        }
-        if (role !== undefined) raft = role;
+      case 'raft':
+        readRoleField(reading, field, value, json);
         break;
-      }
       case 'cluster-size':
-        if (typeof value === 'number') clusterSize = value;
+        if (typeof value === 'number') reading.clusterSize = value;
         break;
-      // Only a comparison with the other members gives these a meaning: see health/judge-services.ts.
+      // These have a meaning only in comparison with the other members, which is part of the service's health.
       case 'position':
       case 'replicas':
       case 'replication-id':
@@ -170,42 +215,51 @@ const readFields = (
     }
   }
   // "degraded" adds nothing to "no leader" or "database disconnected", so it is reported only when it stands alone.
-  if (statusFlaw !== undefined && flaws.length === 0) flaws.push(statusFlaw);
-  return { flaws, brokenLinks, missing, raft, clusterSize };
+  if (reading.statusFault !== undefined && reading.faults.length === 0)
+    reading.faults.push(reading.statusFault);
+  return reading;
 };
 
 const verdictOf = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   const { answer } = result;
   const values = valuesOf(answer);
-  const { flaws, missing, ...rest } = readFields(values === undefined ? [] : fieldsOf(spec), values ?? {});
-  if (result.ok && flaws.length === 0)
-    return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
-  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
-  if (result.ok) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
+  const { faults, missingStatusField, disconnectedServices, raft, clusterSize } = readFields(
+    values === undefined ? [] : fieldsOf(spec),
+    values ?? {},
+  );
+  const reportedState: AnswerVerdict = { brokenLinks: disconnectedServices, raft, clusterSize };
+  if (result.ok && faults.length === 0)
+    return missingStatusField === undefined
+      ? reportedState
+      : { ...reportedState, reason: { kind: 'no-field', field: missingStatusField } };
+  const quoteField = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
+  if (result.ok) return { ...reportedState, reason: { kind: 'answer', flaws: faults, ...quoteField } };
   const { kind, detail } = result.failure;
   // A status that the check accepts can still fail by comparison with the one before.
   const status = kind === 'status' && answer?.kind === 'http' ? String(answer.status) : undefined;
   const code = (answer && kindOf(spec).errorCode?.(answer, spec)) ?? status;
   // A PostgreSQL check fails with `status` only for errors that reject all clients, not only our user.
   const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
-  const ofStatus = spec.kind === 'postgresql' ? [refusal] : flaws;
-  const why = { flaws: kind === 'status' ? ofStatus : [], code, detail, ...quoted };
-  return { ...rest, reason: { kind: 'answer', ...why } };
+  const statusFaults = spec.kind === 'postgresql' ? [refusal] : faults;
+  return {
+    ...reportedState,
+    reason: { kind: 'answer', flaws: kind === 'status' ? statusFaults : [], code, detail, ...quoteField },
+  };
 };
 
-/** Caches verdicts, because each stage from the prober to the recording reads the same answer object. */
-const readAnswers = new WeakMap<object, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
+/** Caches verdicts, because each stage from the prober to the recording reads the same response object. */
+const verdictCache = new WeakMap<object, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
 
 /**
- * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
+ * Reads a poll that brought a response, expected or not. A 503 with a JSON body is read like a 200, because the body
  * says why.
  */
 export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   if (!result.ok || result.answer === undefined) return verdictOf(spec, result);
-  const known = readAnswers.get(result.answer);
-  if (known?.spec === spec) return known.verdict;
+  const cached = verdictCache.get(result.answer);
+  if (cached?.spec === spec) return cached.verdict;
   const verdict = verdictOf(spec, result);
-  readAnswers.set(result.answer, { spec, verdict });
+  verdictCache.set(result.answer, { spec, verdict });
   return verdict;
 };
 
@@ -214,7 +268,7 @@ export const namedFault = (
   reason: Reason | undefined,
 ): Extract<AnswerFlaw, { kind: 'status' }> | undefined => {
   if (reason?.kind === 'checks') return namedFault(reason.first?.because);
-  return reason?.kind === 'answer' ? reason.flaws.find((flaw) => flaw.kind === 'status') : undefined;
+  return reason?.kind === 'answer' ? reason.flaws.find((fault) => fault.kind === 'status') : undefined;
 };
 
 /** Whether the instance's fault is caused by another member of its group. */
@@ -228,6 +282,6 @@ export const certificateKey = ({ fingerprint, serial, issuer }: Certificate): st
 /** The names that the certificate is valid for: those that it lists, or else its common name. */
 export const certificateNames = ({ names, subject }: Certificate): readonly string[] => {
   if (names.length > 0) return names;
-  const common = /^CN=([^,]+)/u.exec(subject)?.[1];
-  return common === undefined ? [] : [common];
+  const commonName = /^CN=([^,]+)/u.exec(subject)?.[1];
+  return commonName === undefined ? [] : [commonName];
 };

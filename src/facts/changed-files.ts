@@ -1,5 +1,6 @@
 /**
- * Adds whether the unit files are read-only, and corrects `NeedDaemonReload`, which is wrong in both directions. Pure.
+ * Combines a node's systemd snapshot with what the node reports about its unit files. Units with read-only files are
+ * marked, and systemd's unreliable flag `NeedDaemonReload` is corrected. Pure.
  */
 
 import type { HostFacts } from '../model/host.ts';
@@ -13,15 +14,18 @@ import { isLoaded } from '../model/unit.ts';
  * any unit, systemd 257 sets the flag on all units, and then only the files count.
  */
 export const withChangedFiles = (snapshot: NodeUnits, host: HostFacts | undefined): NodeUnits => {
-  const changed = host?.changedUnits ?? [];
+  const changedUnits = host?.changedUnits ?? [];
   const isReadOnly = host?.areUnitsReadOnly;
-  if (!isReadOnly && changed.length === 0 && !snapshot.units.some((one) => one.needsReload)) return snapshot;
+  if (!isReadOnly && changedUnits.length === 0 && !snapshot.units.some((one) => one.needsReload))
+    return snapshot;
   const isCompared = (facts: UnitFacts): boolean => isLoaded(facts) && !isUserUnit(facts.unit);
   const isSetOnAll = snapshot.units.filter(isCompared).every(({ needsReload }) => needsReload);
   const units = snapshot.units.map((facts) => {
     const template = facts.unit.replace(/@[^@]*$/u, '@.service');
     const needsReload =
-      changed.includes(facts.unit) || changed.includes(template) || (facts.needsReload && !isSetOnAll);
+      changedUnits.includes(facts.unit) ||
+      changedUnits.includes(template) ||
+      (facts.needsReload && !isSetOnAll);
     const isSame = needsReload === facts.needsReload && isReadOnly === facts.isReadOnly;
     return !isCompared(facts) || isSame ? facts : { ...facts, needsReload, isReadOnly };
   });

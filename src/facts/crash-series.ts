@@ -15,19 +15,25 @@ import {
   RESTARTS_TO_LOOP,
 } from '../model/unit.ts';
 
-/** A unit that crashes more often does no work in between, ms. */
-const LOOP_MS = 15_000;
+/** A unit whose crashes are less than this far apart does no work in between, ms. */
+const CRASH_LOOP_MS = 15_000;
 /** A unit that crashes less often counts as working once it has been up for this long, ms. */
-const PAUSE_MS = 5000;
-/** `PAUSE_MS` for a unit whose time between crashes is not known, ms. */
-const UNSURE_PAUSE_MS = 30_000;
+const WORKING_AFTER_MS = 5000;
+/** `WORKING_AFTER_MS` for a unit whose time between crashes is not known, ms. */
+const WORKING_AFTER_UNKNOWN_GAP_MS = 30_000;
 
-/** The series after the unit has been up for `upMs`; undefined if it is over. */
+/**
+ * Returns the series after the unit has been up for `upMs`; undefined if it is over. A series is paused while the unit
+ * counts as working, although it may crash again.
+ */
 const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): CrashSeries | undefined => {
   const everyMs = everyMsOf(series) ?? series.gapMs;
   // If the time between crashes is not known, the journal may yet show it.
   if (upMs >= (everyMs === undefined ? APART_MS : quietMsOf(everyMs))) return undefined;
-  const isPaused = everyMs === undefined ? upMs >= UNSURE_PAUSE_MS : upMs >= PAUSE_MS && everyMs >= LOOP_MS;
+  const isPaused =
+    everyMs === undefined
+      ? upMs >= WORKING_AFTER_UNKNOWN_GAP_MS
+      : upMs >= WORKING_AFTER_MS && everyMs >= CRASH_LOOP_MS;
   return isPaused ? { ...series, isPaused: true } : series;
 };
 
@@ -45,42 +51,44 @@ const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefi
     : { restarts, count: restarts, lastMs };
 };
 
-const continuedSeries = (unit: UnitFacts, known: UnitFacts): CrashSeries | undefined => {
-  const { crashes: series } = known;
+/** Adds any crash since the unit's previous state to its series. A manual restart ends the series. */
+const continuedSeries = (unit: UnitFacts, previous: UnitFacts): CrashSeries | undefined => {
+  const { crashes: series } = previous;
   const { restarts = 0, activeExitMs } = unit;
-  const before = series?.restarts ?? known.restarts ?? 0;
-  const isNewRun = unit.invocation !== known.invocation;
+  const previousRestarts = series?.restarts ?? previous.restarts ?? 0;
+  const isNewRun = unit.invocation !== previous.invocation;
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
-  if (isNewRun && restarts <= before) return undefined;
+  if (isNewRun && restarts <= previousRestarts) return undefined;
   const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
   const end = isInRestartDelay(unit) ? endOf(unit) : series?.end;
-  const counted = isNewRun ? restarts : before;
-  if (!isCrash || activeExitMs === series?.lastMs) return series && { ...series, restarts: counted, end };
-  const isApart = series === undefined || activeExitMs - series.lastMs > APART_MS;
+  const countedRestarts = isNewRun ? restarts : previousRestarts;
+  if (!isCrash || activeExitMs === series?.lastMs)
+    return series && { ...series, restarts: countedRestarts, end };
+  const startsNewSeries = series === undefined || activeExitMs - series.lastMs > APART_MS;
   return {
-    restarts: counted,
-    count: isApart ? 1 : series.count + 1,
-    firstMs: isApart ? activeExitMs : series.firstMs,
+    restarts: countedRestarts,
+    count: startsNewSeries ? 1 : series.count + 1,
+    firstMs: startsNewSeries ? activeExitMs : series.firstMs,
     lastMs: activeExitMs,
-    gapMs: isApart ? undefined : activeExitMs - series.lastMs,
+    gapMs: startsNewSeries ? undefined : activeExitMs - series.lastMs,
     end,
   };
 };
 
 /**
- * The unit with its present series of crashes. `known`: its previous facts of the same boot. `nowMs`: the node's
+ * The unit with its present series of crashes. `previous`: its previous facts of the same boot. `nowMs`: the node's
  * monotonic clock; without it, nothing is counted.
  */
 export const withCrashes = (
   unit: UnitFacts,
-  known: UnitFacts | undefined,
+  previous: UnitFacts | undefined,
   nowMs: number | undefined,
 ): UnitFacts => {
   if (nowMs === undefined) return unit;
   // A oneshot is active only once it has succeeded, however many tries that took.
   const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
   if (hasEnded) return unit;
-  const series = known === undefined ? seriesBeforeStart(unit, nowMs) : continuedSeries(unit, known);
+  const series = previous === undefined ? seriesBeforeStart(unit, nowMs) : continuedSeries(unit, previous);
   const crashes = series && afterUptime(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };

@@ -1,4 +1,7 @@
-/** Reducer: folds observations into what is remembered about a cluster. It computes no verdicts. */
+/**
+ * The reducer that merges observations, such as check results and systemd snapshots, into the facts: everything that is
+ * remembered about a cluster. It computes no verdicts. Pure.
+ */
 
 import { type AnswerName, mapAnswers, REPLACES } from '../model/answers.ts';
 import { COMMAND_INTERVAL_MS, isFrontPage } from '../model/checks/kinds.ts';
@@ -54,8 +57,8 @@ type NodeChange = { readonly before: readonly NodeRoute[]; readonly now: readonl
 export const stayingNodes = ({ before, now }: NodeChange): ReadonlySet<NodeName> =>
   new Set(
     now.flatMap(({ name, id, ssh }) => {
-      const known = before.find((node) => node.name === name);
-      return known !== undefined && known.ssh === ssh && known.id === id ? [name] : [];
+      const previous = before.find((node) => node.name === name);
+      return previous !== undefined && previous.ssh === ssh && previous.id === id ? [name] : [];
     }),
   );
 
@@ -78,54 +81,54 @@ export const carriedFacts = (
   targets: readonly CheckTarget[],
   nodes: NodeChange,
 ): ClusterFacts => {
-  const staying = stayingNodes(nodes);
-  const kept = <T>(byNode: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
-    new Map([...byNode].filter(([name]) => staying.has(name)));
-  const fresh = emptyFacts(targets, nodes.now, facts.startedAtMs);
+  const unchangedNodes = stayingNodes(nodes);
+  const forUnchangedNodes = <T>(byNode: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
+    new Map([...byNode].filter(([name]) => unchangedNodes.has(name)));
+  const blankFacts = emptyFacts(targets, nodes.now, facts.startedAtMs);
   return {
     startedAtMs: facts.startedAtMs,
     checks: new Map(
-      [...fresh.checks].map(([id, empty]) => {
-        const known = facts.checks.get(id);
-        if (known === undefined) return [id, empty];
-        if (share(known.target, empty.target) === known.target) return [id, known];
-        // Only the schedule or a threshold has changed: the old results stay valid and are judged anew.
-        const request = requestOf(known.target);
-        const isSame = share(request, requestOf(empty.target)) === request;
-        return [id, isSame ? { ...known, target: empty.target } : empty];
+      [...blankFacts.checks].map(([id, blankCheck]) => {
+        const previous = facts.checks.get(id);
+        if (previous === undefined) return [id, blankCheck];
+        if (share(previous.target, blankCheck.target) === previous.target) return [id, previous];
+        // Only the schedule or a threshold has changed: the old results stay valid and are evaluated anew.
+        const request = requestOf(previous.target);
+        const isSame = share(request, requestOf(blankCheck.target)) === request;
+        return [id, isSame ? { ...previous, target: blankCheck.target } : blankCheck];
       }),
     ),
-    units: kept(facts.units),
-    clocks: kept(facts.clocks),
-    links: new Map([...fresh.links, ...kept(facts.links)]),
-    pushed: kept(facts.pushed),
-    conditions: kept(facts.conditions),
-    hosts: kept(facts.hosts),
-    ...mapAnswers((name) => kept<unknown>(facts[name])),
+    units: forUnchangedNodes(facts.units),
+    clocks: forUnchangedNodes(facts.clocks),
+    links: new Map([...blankFacts.links, ...forUnchangedNodes(facts.links)]),
+    pushed: forUnchangedNodes(facts.pushed),
+    conditions: forUnchangedNodes(facts.conditions),
+    hosts: forUnchangedNodes(facts.hosts),
+    ...mapAnswers((name) => forUnchangedNodes<unknown>(facts[name])),
   };
 };
 
-/** Why a result counts as a failure; undefined if it passes. An answer that reports a problem is a failure too. */
+/** Why a result counts as a failure; undefined if it passes. A response that reports a problem is a failure too. */
 export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFailureKind | undefined => {
   if (!result.ok) return result.failure.kind;
   return readAnswer(spec, result).reason?.kind === 'answer' ? 'body' : undefined;
 };
 
-const append = <T>(kept: readonly T[], next: T): readonly T[] =>
-  (kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)).concat([next]);
+const appendToHistory = <T>(history: readonly T[], item: T): readonly T[] =>
+  (history.length < HISTORY_LENGTH ? history : history.slice(1 - HISTORY_LENGTH)).concat([item]);
 
 /** A front-page check accepts any status, but fails if a page that was served now gives 403 or 404. */
 const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): ProbeResult => {
-  const [before, now] = [lastOk?.answer, result.answer];
-  if (before?.kind !== 'http' || now?.kind !== 'http' || !isFrontPage(target.spec)) return result;
-  if (before.status >= 400 || ![403, 404].includes(now.status)) return result;
-  const detail = `${now.status}, where it gave ${before.status}`;
+  const [previous, current] = [lastOk?.answer, result.answer];
+  if (previous?.kind !== 'http' || current?.kind !== 'http' || !isFrontPage(target.spec)) return result;
+  if (previous.status >= 400 || ![403, 404].includes(current.status)) return result;
+  const detail = `${current.status}, where it gave ${previous.status}`;
   return { ...result, ok: false, failure: { kind: 'status', detail } };
 };
 
 /** Adds one probe result to a check's facts: its latest results, its streaks and its history. */
-export const withCheckResult = (facts: CheckFacts, probed: ProbeResult): CheckFacts => {
-  const result = comparedWithLast(facts, probed);
+export const withCheckResult = (facts: CheckFacts, rawResult: ProbeResult): CheckFacts => {
+  const result = comparedWithLast(facts, rawResult);
   const { target, failuresInRow, passesInRow, firstFailure } = facts;
   const failure = failureOf(target, result);
   const isPass = failure === undefined;
@@ -139,50 +142,54 @@ export const withCheckResult = (facts: CheckFacts, probed: ProbeResult): CheckFa
     passesInRow: isPass ? passesInRow + 1 : 0,
     firstFailure: isPass ? firstFailure : (failuresInRow > 0 && firstFailure) || result,
     lastFailure: isPass ? facts.lastFailure : result,
-    history: append(facts.history, { atMs: result.atMs, ok: isPass, totalMs, lateMs, failure }),
+    history: appendToHistory(facts.history, { atMs: result.atMs, ok: isPass, totalMs, lateMs, failure }),
   };
 };
 
 /** A reboot resets the monotonic clock, so readings from an earlier boot are dropped. */
-const readClock = (
+const withClockReading = (
   readings: readonly ClockReading[] = [],
-  known: NodeUnits | undefined,
+  previous: NodeUnits | undefined,
   snapshot: NodeUnits,
 ): readonly ClockReading[] => {
   const { atMs, monotonicMs } = snapshot;
   if (monotonicMs === undefined) return [];
-  const isSameBoot = known?.bootId === snapshot.bootId && monotonicMs >= (readings.at(-1)?.monotonicMs ?? 0);
-  return append(isSameBoot ? readings : [], { atMs, monotonicMs });
+  const isSameBoot =
+    previous?.bootId === snapshot.bootId && monotonicMs >= (readings.at(-1)?.monotonicMs ?? 0);
+  return appendToHistory(isSameBoot ? readings : [], { atMs, monotonicMs });
 };
 
-/** While a link reconnects, it keeps the reason of the last failure and the time when the last connection ended. */
-const withLinkHistory = (known: LinkState | undefined, link: LinkState): LinkState => {
-  if (link.state === 'none') return link;
-  const before = known?.state === 'none' ? undefined : known;
-  const goneMs = before?.state === 'up' && link.state !== 'up' ? link.sinceMs : before?.goneMs;
-  const next = goneMs === undefined ? link : { ...link, goneMs };
+/** While ssh reconnects, its state keeps the reason of the last failure and the time when the last connection ended. */
+const withSshHistory = (previous: LinkState | undefined, sshState: LinkState): LinkState => {
+  if (sshState.state === 'none') return sshState;
+  const lastState = previous?.state === 'none' ? undefined : previous;
+  const goneMs = lastState?.state === 'up' && sshState.state !== 'up' ? sshState.sinceMs : lastState?.goneMs;
+  const next = goneMs === undefined ? sshState : { ...sshState, goneMs };
   if (next.state !== 'connecting') return next;
-  const after = sshFailureOf(known);
-  return after === undefined ? next : { ...next, after };
+  const lastFailure = sshFailureOf(previous);
+  return lastFailure === undefined ? next : { ...next, after: lastFailure };
 };
 
-/** An unchanged answer keeps the old object, so that values derived from it are not recomputed. */
-const isNewAnswer = <Name extends AnswerName>(
-  known: unknown,
+/** An unchanged response keeps the old object, so that values derived from it are not recomputed. */
+const isNewResult = <Name extends AnswerName>(
+  previous: unknown,
   { kind, answer }: AnswerObservation<Name>,
-): boolean => known === undefined || (REPLACES[kind](answer) && share(known, answer) !== known);
+): boolean => previous === undefined || (REPLACES[kind](answer) && share(previous, answer) !== previous);
 
 /** Sets `isSuspended` on the units whose main process a signal has stopped. Returns undefined if nothing changes. */
 const withSuspended = (
   snapshot: NodeUnits | undefined,
   processStats: ProcessStats | undefined,
 ): NodeUnits | undefined => {
-  const stopped = processStats?.processes.filter(({ fault }) => fault === 'suspended') ?? [];
+  const suspendedProcesses = processStats?.processes.filter(({ fault }) => fault === 'suspended') ?? [];
   const isSuspended = ({ unit, invocation }: UnitFacts): true | undefined =>
-    stopped.some((one) => one.unit === unit && one.invocation === invocation) || undefined;
-  const isRight = (unit: UnitFacts): boolean => unit.isSuspended === isSuspended(unit);
-  if (snapshot === undefined || snapshot.units.every(isRight)) return undefined;
-  const units = snapshot.units.map((one) => (isRight(one) ? one : { ...one, isSuspended: isSuspended(one) }));
+    suspendedProcesses.some((suspended) => suspended.unit === unit && suspended.invocation === invocation) ||
+    undefined;
+  const isUpToDate = (unit: UnitFacts): boolean => unit.isSuspended === isSuspended(unit);
+  if (snapshot === undefined || snapshot.units.every(isUpToDate)) return undefined;
+  const units = snapshot.units.map((unit) =>
+    isUpToDate(unit) ? unit : { ...unit, isSuspended: isSuspended(unit) },
+  );
   return { ...snapshot, units };
 };
 
@@ -197,23 +204,28 @@ export const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
  * a failure if another member prints the same `holds …` line. The other member must have printed it between two such
  * answers of this member, so that a handover between two polls does not count.
  */
-const unlessHeldTwice = (
+const failIfClaimedTwice = (
   { target, last }: CheckFacts,
   result: ProbeResult,
   checks: ClusterFacts['checks'],
 ): ProbeResult => {
   const { spec, service, node } = target;
   if (spec.kind !== 'command' || !result.ok || last === undefined) return result;
-  const repeated = claimsIn(result).filter((claim) => claimsIn(last).includes(claim));
-  if (repeated.length === 0) return result;
-  // A failed check is retried at once, before the other member is polled again, so older answers count then.
+  const repeatedClaims = claimsIn(result).filter((claim) => claimsIn(last).includes(claim));
+  if (repeatedClaims.length === 0) return result;
+  // A failed check is retried at once, before the other member is polled again, so older responses count then.
   const sinceMs = last.ok ? last.atMs : result.atMs - 2 * (spec.intervalMs ?? COMMAND_INTERVAL_MS);
-  for (const { target: other, last: theirs } of checks.values()) {
-    if (other.service !== service || other.node === node || theirs === undefined || theirs.atMs < sinceMs)
+  for (const { target: peer, last: peerResult } of checks.values()) {
+    if (
+      peer.service !== service ||
+      peer.node === node ||
+      peerResult === undefined ||
+      peerResult.atMs < sinceMs
+    )
       continue;
-    const claim = claimsIn(theirs).find((one) => repeated.includes(one));
+    const claim = claimsIn(peerResult).find((one) => repeatedClaims.includes(one));
     if (claim === undefined) continue;
-    return { ...result, ok: false, failure: { kind: 'body', detail: `${claim}, and so does ${other.node}` } };
+    return { ...result, ok: false, failure: { kind: 'body', detail: `${claim}, and so does ${peer.node}` } };
   }
   return result;
 };
@@ -221,90 +233,149 @@ const unlessHeldTwice = (
 type MapName = Exclude<keyof ClusterFacts, 'startedAtMs'>;
 type ValueIn<Facts> = Facts extends ReadonlyMap<string, infer Value> ? Value : never;
 
+type ObservationOf<Kind extends Observation['kind']> = Extract<Observation, { readonly kind: Kind }>;
+type NodeObservation = Exclude<Observation, { readonly kind: 'probe' }>;
+
+/** A copy-on-write version of the facts: `facts` shares each map with `original` until that map is first changed. */
+type Draft = { readonly original: ClusterFacts; facts: ClusterFacts };
+
+const setFact = <Name extends MapName>(
+  draft: Draft,
+  name: Name,
+  key: string,
+  value: ValueIn<ClusterFacts[Name]>,
+): void => {
+  if (draft.facts[name] === draft.original[name])
+    draft.facts = { ...draft.facts, [name]: new Map<string, unknown>(draft.original[name]) };
+  (draft.facts[name] as Map<string, unknown>).set(key, value);
+};
+
+/**
+ * Returns the observation's time if it is earlier than that of the previous one of its check or node. These arrive in
+ * the order in which they were made, so the wall clock must have been set back.
+ */
+const timeIfSetBack = ({ checks, units }: ClusterFacts, observation: Observation): number | undefined => {
+  if (observation.kind === 'probe') {
+    const { atMs } = observation.result;
+    return atMs < (checks.get(observation.check)?.last?.atMs ?? -Infinity) ? atMs : undefined;
+  }
+  if (observation.kind === 'units') {
+    const { atMs } = observation.snapshot;
+    return atMs < (units.get(observation.node)?.atMs ?? -Infinity) ? atMs : undefined;
+  }
+  return undefined;
+};
+
+const addCheckResult = (draft: Draft, { check, result }: ObservationOf<'probe'>): void => {
+  const { checks } = draft.facts;
+  const previous = checks.get(check);
+  if (previous === undefined) return;
+  setFact(draft, 'checks', check, withCheckResult(previous, failIfClaimedTwice(previous, result, checks)));
+};
+
+const addSnapshot = (draft: Draft, { node, snapshot }: ObservationOf<'units'>): void => {
+  const { units, hosts, clocks } = draft.facts;
+  const previous = units.get(node);
+  setFact(draft, 'units', node, withChangedFiles(continueFrom(snapshot, previous), hosts.get(node)?.now));
+  setFact(draft, 'clocks', node, withClockReading(clocks.get(node), previous, snapshot));
+};
+
+const addUnitChange = (draft: Draft, { node, unit, atMs }: ObservationOf<'unit'>): void => {
+  const previous = draft.facts.units.get(node);
+  if (previous === undefined) return;
+  const snapshot = withUnit(previous, unit, atMs);
+  if (snapshot !== previous) setFact(draft, 'units', node, snapshot);
+};
+
+const addSshState = (draft: Draft, { node, link }: ObservationOf<'link'>): void => {
+  setFact(draft, 'links', node, withSshHistory(draft.facts.links.get(node), link));
+  if (link.state === 'up') return;
+  // Without ssh, these connection faults could never be reported as cleared, so they are dropped.
+  const stats = draft.facts.processStats.get(node);
+  if (stats?.unanswered.length || stats?.roundTripMs)
+    setFact(draft, 'processStats', node, {
+      processes: stats.processes,
+      addresses: stats.addresses,
+      unanswered: [],
+    });
+};
+
+/** Replaces the unmet start conditions of the units that were queried, and keeps those of the other units. */
+const addConditions = (draft: Draft, { node, asked, unmet }: ObservationOf<'conditions'>): void => {
+  const previous = [...(draft.facts.conditions.get(node) ?? [])];
+  const ofOtherUnits = previous.filter(([unit]) => !asked.includes(unit));
+  if (ofOtherUnits.length < previous.length || unmet.size > 0)
+    setFact(draft, 'conditions', node, new Map([...ofOtherUnits, ...unmet]));
+};
+
+const addHostReading = (draft: Draft, { node, host }: ObservationOf<'host'>): void => {
+  setFact(draft, 'hosts', node, withReading(draft.facts.hosts.get(node), host));
+  const snapshot = draft.facts.units.get(node);
+  if (snapshot && (host.changedUnits || host.areUnitsReadOnly))
+    setFact(draft, 'units', node, withChangedFiles(snapshot, host));
+};
+
+const addNodeObservation = (draft: Draft, observation: NodeObservation): void => {
+  const { node } = observation;
+  switch (observation.kind) {
+    case 'units':
+      addSnapshot(draft, observation);
+      break;
+    case 'unit':
+      addUnitChange(draft, observation);
+      break;
+    case 'link':
+      addSshState(draft, observation);
+      break;
+    case 'conditions':
+      addConditions(draft, observation);
+      break;
+    case 'host':
+      addHostReading(draft, observation);
+      break;
+    case 'job-end':
+    case 'log':
+    case 'feed':
+      setFact(draft, 'pushed', node, withPushed(draft.facts.pushed.get(node) ?? NOTHING_PUSHED, observation));
+      break;
+    default: {
+      const { kind, answer } = observation;
+      if (isNewResult(draft.facts[kind].get(node), observation)) setFact(draft, kind, node, answer);
+    }
+  }
+};
+
+/** Corrects the node's units with what its log and its processes show, whichever of them was observed first. */
+const reconcileUnits = (draft: Draft, { kind, node }: NodeObservation): void => {
+  if (kind === 'units' || kind === 'log') {
+    const withoutFalseCrashes = withoutStoppedSeries(
+      draft.facts.units.get(node),
+      draft.facts.pushed.get(node)?.logs,
+    );
+    if (withoutFalseCrashes !== undefined) setFact(draft, 'units', node, withoutFalseCrashes);
+  }
+  const withSuspendedUnits = withSuspended(draft.facts.units.get(node), draft.facts.processStats.get(node));
+  if (withSuspendedUnits !== undefined) setFact(draft, 'units', node, withSuspendedUnits);
+};
+
 /**
  * Folds a batch of observations into the facts. Each map that changes is copied once; if none changes, the same object
  * is returned. Observations about unknown checks or nodes are ignored. An observation older than the last one of its
  * check or node means that the wall clock was set back: the earlier facts then count as observed at that moment.
  */
 export const observe = (facts: ClusterFacts, observations: readonly Observation[]): ClusterFacts => {
-  let next = facts;
-  const set = <Name extends MapName>(name: Name, key: string, value: ValueIn<ClusterFacts[Name]>): void => {
-    if (next[name] === facts[name]) next = { ...next, [name]: new Map<string, unknown>(facts[name]) };
-    (next[name] as Map<string, unknown>).set(key, value);
-  };
-  // Observations of one check or node arrive in the order in which they were made.
-  const afterSetBack = (atMs: number, index: number): ClusterFacts =>
-    observe(clockSetBack(next, atMs), observations.slice(index));
-
+  const draft: Draft = { original: facts, facts };
   for (const [index, observation] of observations.entries()) {
+    if (observation.kind !== 'probe' && !facts.links.has(observation.node)) continue;
+    const setBackToMs = timeIfSetBack(draft.facts, observation);
+    if (setBackToMs !== undefined)
+      return observe(clockSetBack(draft.facts, setBackToMs), observations.slice(index));
     if (observation.kind === 'probe') {
-      const { check, result } = observation;
-      const known = next.checks.get(check);
-      if (known === undefined) continue;
-      if (result.atMs < (known.last?.atMs ?? -Infinity)) return afterSetBack(result.atMs, index);
-      set('checks', check, withCheckResult(known, unlessHeldTwice(known, result, next.checks)));
-      continue;
+      addCheckResult(draft, observation);
+    } else {
+      addNodeObservation(draft, observation);
+      reconcileUnits(draft, observation);
     }
-    const { node } = observation;
-    if (!facts.links.has(node)) continue;
-    switch (observation.kind) {
-      case 'units': {
-        const { snapshot } = observation;
-        const known = next.units.get(node);
-        if (snapshot.atMs < (known?.atMs ?? -Infinity)) return afterSetBack(snapshot.atMs, index);
-        set('units', node, withChangedFiles(continueFrom(snapshot, known), next.hosts.get(node)?.now));
-        set('clocks', node, readClock(next.clocks.get(node), known, snapshot));
-        break;
-      }
-      case 'unit': {
-        const known = next.units.get(node);
-        const changed = known && withUnit(known, observation.unit, observation.atMs);
-        if (changed !== undefined && changed !== known) set('units', node, changed);
-        break;
-      }
-      case 'link': {
-        set('links', node, withLinkHistory(next.links.get(node), observation.link));
-        // Without ssh, these connection faults could never be reported as cleared, so they are dropped.
-        const processStats = observation.link.state === 'up' ? undefined : next.processStats.get(node);
-        if (processStats?.unanswered.length || processStats?.roundTripMs)
-          set('processStats', node, {
-            processes: processStats.processes,
-            addresses: processStats.addresses,
-            unanswered: [],
-          });
-        break;
-      }
-      case 'conditions': {
-        const { asked, unmet } = observation;
-        const known = [...(next.conditions.get(node) ?? [])];
-        const others = known.filter(([unit]) => !asked.includes(unit));
-        if (others.length < known.length || unmet.size > 0)
-          set('conditions', node, new Map([...others, ...unmet]));
-        break;
-      }
-      case 'host': {
-        set('hosts', node, withReading(next.hosts.get(node), observation.host));
-        const known = next.units.get(node);
-        if (known && (observation.host.changedUnits || observation.host.areUnitsReadOnly))
-          set('units', node, withChangedFiles(known, observation.host));
-        break;
-      }
-      case 'job-end':
-      case 'log':
-      case 'feed':
-        set('pushed', node, withPushed(next.pushed.get(node) ?? NOTHING_PUSHED, observation));
-        break;
-      default: {
-        const { kind, answer } = observation;
-        if (isNewAnswer(next[kind].get(node), observation)) set(kind, node, answer);
-      }
-    }
-    if (observation.kind === 'units' || observation.kind === 'log') {
-      const withoutSeries = withoutStoppedSeries(next.units.get(node), next.pushed.get(node)?.logs);
-      if (withoutSeries !== undefined) set('units', node, withoutSeries);
-    }
-    const marked = withSuspended(next.units.get(node), next.processStats.get(node));
-    if (marked !== undefined) set('units', node, marked);
   }
-  return next;
+  return draft.facts;
 };

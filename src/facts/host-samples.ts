@@ -38,22 +38,22 @@ export const sampleOf = (host: HostFacts): { readonly memory?: number; readonly 
   };
 };
 
-/** How fast a disk fills is computed from answers that are at least this far apart. */
+/** How fast a disk fills is computed from readings that are at least this far apart. */
 export const SLOPE_MS = 600_000;
 
 /** Older readings say little about the present fill rate. */
-const SLOPE_MAX_MS = 3 * SLOPE_MS;
+const FILL_RATE_MAX_MS = 3 * SLOPE_MS;
 
 /** Older readings say nothing about a present shortage. */
 const FRESH_MS = 300_000;
 
 /** With a smaller share available, the kernel can hardly keep the programs' code in memory. */
-const LEAST_MEMORY = 1 / 50;
+const MIN_MEMORY_SHARE = 1 / 50;
 /** On a large host, that share is still a lot. ZFS leaves no more free, and its cache does not count as available. */
-const LEAST_MEMORY_KIB = 256 * 1024;
+const MIN_MEMORY_KIB = 256 * 1024;
 
 /** Below this share, memory pressure means a shortage. Above it, the pressure may come from a unit's own limit. */
-const LITTLE_MEMORY = 1 / 10;
+const LOW_MEMORY_SHARE = 1 / 10;
 
 const MEMORY_PRESSURE_PERCENT = 40;
 
@@ -64,39 +64,55 @@ const BUSY_PERCENT = 90;
 const HYSTERESIS = 1.5;
 
 /** Tests a host for each shortage. A `factor` above 1 relaxes the thresholds. */
-const LACKS: Readonly<Record<ScarceResource, (host: HostFacts, factor: number) => boolean>> = {
+const SHORTAGE_TESTS: Readonly<Record<ScarceResource, (host: HostFacts, factor: number) => boolean>> = {
   memory: ({ memoryKib, pressure }, factor) => {
     if (memoryKib === undefined) return false;
-    const left = memoryKib.available / memoryKib.total / factor;
-    const isExhausted = left < LEAST_MEMORY && memoryKib.available / factor < LEAST_MEMORY_KIB;
+    const availableShare = memoryKib.available / memoryKib.total / factor;
+    const isExhausted = availableShare < MIN_MEMORY_SHARE && memoryKib.available / factor < MIN_MEMORY_KIB;
     return (
-      isExhausted || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * factor >= MEMORY_PRESSURE_PERCENT)
+      isExhausted ||
+      (availableShare < LOW_MEMORY_SHARE && (pressure?.memory ?? 0) * factor >= MEMORY_PRESSURE_PERCENT)
     );
   },
   cpu: ({ pressure }, factor) => (pressure?.cpu ?? 0) * factor >= BUSY_PERCENT,
 };
 
-const lacksOf = (now: HostFacts, before: readonly ScarceResource[] = []): readonly ScarceResource[] =>
-  (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? HYSTERESIS : 1));
+const shortagesOf = (
+  host: HostFacts,
+  previousShortages: readonly ScarceResource[] = [],
+): readonly ScarceResource[] =>
+  (['memory', 'cpu'] as const).filter((resource) =>
+    SHORTAGE_TESTS[resource](host, previousShortages.includes(resource) ? HYSTERESIS : 1),
+  );
 
 export const isFresh = ({ now }: Pick<HostHistory, 'now'>, nowMs: number): boolean =>
   nowMs - now.atMs <= FRESH_MS;
 
 /** CPU usage between two readings, in percent; undefined if one has no ticks, or after a reboot. */
-const cpuBetween = ({ cpuTicks: before }: HostFacts, { cpuTicks: now }: HostFacts): number | undefined =>
-  before && now && now.total > before.total && now.idle >= before.idle
-    ? Math.max(0, Math.round(100 - (100 * (now.idle - before.idle)) / (now.total - before.total)))
+const cpuBetween = (
+  { cpuTicks: previous }: HostFacts,
+  { cpuTicks: current }: HostFacts,
+): number | undefined => {
+  if (previous === undefined || current === undefined) return undefined;
+  const totalTicks = current.total - previous.total;
+  const idleTicks = current.idle - previous.idle;
+  return totalTicks > 0 && idleTicks >= 0
+    ? Math.max(0, Math.round(100 - (100 * idleTicks) / totalTicks))
     : undefined;
+};
 
-/** Adds a reading to the history. When `before` becomes too old, the reading from half that time replaces it. */
-export const withReading = (known: HostHistory | undefined, now: HostFacts): HostHistory => {
-  const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
-  const cpu = known && isFresh(known, now.atMs) ? cpuBetween(known.now, now) : undefined;
-  const present = { now, lacks, ...(cpu !== undefined && { cpu }) };
-  const { before = known?.now, between } = known ?? {};
-  const ageMs = now.atMs - (before?.atMs ?? Number.NaN);
-  // There is no older answer, or the clock was set back.
-  if (!(ageMs >= 0)) return present;
-  if (ageMs >= SLOPE_MAX_MS) return { ...present, before: between ?? known?.now };
-  return { ...present, before, between: between ?? (ageMs >= SLOPE_MAX_MS / 2 ? now : undefined) };
+/**
+ * Adds a reading to the history. The history also keeps an old reading, as the base for the fill rate of disks, and one
+ * of half that age, which replaces the old one when that expires.
+ */
+export const withReading = (history: HostHistory | undefined, reading: HostFacts): HostHistory => {
+  const shortages = shortagesOf(reading, history && isFresh(history, reading.atMs) ? history.lacks : []);
+  const cpu = history && isFresh(history, reading.atMs) ? cpuBetween(history.now, reading) : undefined;
+  const latest = { now: reading, lacks: shortages, ...(cpu !== undefined && { cpu }) };
+  const { before = history?.now, between } = history ?? {};
+  const ageMs = reading.atMs - (before?.atMs ?? Number.NaN);
+  // There is no older reading, or the clock was set back.
+  if (Number.isNaN(ageMs) || ageMs < 0) return latest;
+  if (ageMs >= FILL_RATE_MAX_MS) return { ...latest, before: between ?? history?.now };
+  return { ...latest, before, between: between ?? (ageMs >= FILL_RATE_MAX_MS / 2 ? reading : undefined) };
 };

@@ -15,10 +15,10 @@ export const nodeTimeAt = (readings: readonly ClockReading[], atMs: number): num
   const before = readings[index];
   const after = readings[index + 1];
   if (before === undefined) return after === undefined ? undefined : after.monotonicMs - (after.atMs - atMs);
-  const sinceMs = atMs - before.atMs;
-  if (after === undefined) return before.monotonicMs + sinceMs;
+  const elapsedMs = atMs - before.atMs;
+  if (after === undefined) return before.monotonicMs + elapsedMs;
   return (
-    before.monotonicMs + (sinceMs * (after.monotonicMs - before.monotonicMs)) / (after.atMs - before.atMs)
+    before.monotonicMs + (elapsedMs * (after.monotonicMs - before.monotonicMs)) / (after.atMs - before.atMs)
   );
 };
 
@@ -29,25 +29,27 @@ export const ourTimeAt = (readings: readonly ClockReading[], monotonicMs: number
     monotonicMs,
   );
 
-const noLater = <T extends { readonly atMs: number }>(timed: T, nowMs: number): T =>
-  timed.atMs <= nowMs ? timed : { ...timed, atMs: nowMs };
+const clampTime = <T extends { readonly atMs: number }>(value: T, nowMs: number): T =>
+  value.atMs <= nowMs ? value : { ...value, atMs: nowMs };
 
-const resultsNoLater = (facts: CheckFacts, nowMs: number): CheckFacts => {
+const clampResultTimes = (facts: CheckFacts, nowMs: number): CheckFacts => {
   const { last, lastOk, lastAnswer, firstFailure, lastFailure } = facts;
-  const at = (result: ProbeResult): ProbeResult => noLater(result, nowMs);
+  const clamp = (result: ProbeResult): ProbeResult => clampTime(result, nowMs);
   return {
     ...facts,
-    ...(last && { last: at(last) }),
-    ...(lastOk && { lastOk: at(lastOk) }),
-    ...(lastAnswer && { lastAnswer: at(lastAnswer) }),
-    ...(firstFailure && { firstFailure: at(firstFailure) }),
-    ...(lastFailure && { lastFailure: at(lastFailure) }),
+    ...(last && { last: clamp(last) }),
+    ...(lastOk && { lastOk: clamp(lastOk) }),
+    ...(lastAnswer && { lastAnswer: clamp(lastAnswer) }),
+    ...(firstFailure && { firstFailure: clamp(firstFailure) }),
+    ...(lastFailure && { lastFailure: clamp(lastFailure) }),
   };
 };
 
-const snapshotNoLater = (snapshot: NodeUnits, nowMs: number): NodeUnits => {
-  const pushed = [...(snapshot.pushedMs ?? [])].map(([unit, atMs]) => [unit, Math.min(atMs, nowMs)] as const);
-  return { ...noLater(snapshot, nowMs), ...(snapshot.pushedMs && { pushedMs: new Map(pushed) }) };
+const clampSnapshotTimes = (snapshot: NodeUnits, nowMs: number): NodeUnits => {
+  const pushTimes = [...(snapshot.pushedMs ?? [])].map(
+    ([unit, atMs]) => [unit, Math.min(atMs, nowMs)] as const,
+  );
+  return { ...clampTime(snapshot, nowMs), ...(snapshot.pushedMs && { pushedMs: new Map(pushTimes) }) };
 };
 
 /**
@@ -57,8 +59,8 @@ const snapshotNoLater = (snapshot: NodeUnits, nowMs: number): NodeUnits => {
 export const clockSetBack = (facts: ClusterFacts, nowMs: number): ClusterFacts => ({
   ...facts,
   startedAtMs: Math.min(facts.startedAtMs, nowMs),
-  checks: new Map([...facts.checks].map(([id, known]) => [id, resultsNoLater(known, nowMs)])),
-  units: new Map([...facts.units].map(([node, snapshot]) => [node, snapshotNoLater(snapshot, nowMs)])),
+  checks: new Map([...facts.checks].map(([id, check]) => [id, clampResultTimes(check, nowMs)])),
+  units: new Map([...facts.units].map(([node, snapshot]) => [node, clampSnapshotTimes(snapshot, nowMs)])),
   clocks: new Map(),
 });
 

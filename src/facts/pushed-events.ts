@@ -23,63 +23,74 @@ const isNewer = (a: UnitFacts, b: UnitFacts): boolean => (a.stateChangeMs ?? 0) 
  * Adds to a unit its crashes and its last failed run, from its previous facts. `nowMs` is on the node's monotonic
  * clock.
  */
-const withPast = (unit: UnitFacts, known: UnitFacts | undefined, nowMs: number | undefined): UnitFacts => {
-  const next = withCrashes(unit, known, nowMs);
+const withRunHistory = (
+  unit: UnitFacts,
+  previous: UnitFacts | undefined,
+  nowMs: number | undefined,
+): UnitFacts => {
+  const next = withCrashes(unit, previous, nowMs);
   if (!isRecurring(unit) || !isActivating(unit)) return next;
-  const failedRun = known !== undefined && hasFailed(known) ? endOf(known) : known?.failedRun;
+  const failedRun = previous !== undefined && hasFailed(previous) ? endOf(previous) : previous?.failedRun;
   return failedRun === undefined ? next : { ...next, failedRun };
 };
 
 /**
  * The snapshot with one unit replaced by its state as pushed at `atMs`. A push about a unit that is not in the snapshot
- * is ignored. So is a push older than the snapshot's state: it may have queued behind the snapshot's answer.
+ * is ignored. So is a push older than the snapshot's state: it may have queued behind the snapshot's response.
  */
 export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): NodeUnits => {
-  const known = unitIn(snapshot, pushed.unit);
-  if (known === undefined || isNewer(known, pushed)) return snapshot;
+  const previous = unitIn(snapshot, pushed.unit);
+  if (previous === undefined || isNewer(previous, pushed)) return snapshot;
   const { monotonicMs } = snapshot;
   const nowMs = monotonicMs && Math.max(monotonicMs, pushed.stateChangeMs ?? 0);
   // No signal reports changed files, so the snapshot's corrected `needsReload` is kept.
-  const { needsReload } = known;
+  const { needsReload } = previous;
   const next = pushed.needsReload === needsReload ? pushed : { ...pushed, needsReload };
   return {
     ...snapshot,
-    units: snapshot.units.map((unit) => (unit === known ? withPast(next, known, nowMs) : unit)),
+    units: snapshot.units.map((unit) => (unit === previous ? withRunHistory(next, previous, nowMs) : unit)),
     pushedMs: new Map(snapshot.pushedMs).set(pushed.unit, atMs),
   };
 };
 
 /** Keeps pushed states that are newer than the new snapshot: a push may arrive while the snapshot is being taken. */
-const keepPushed = (snapshot: NodeUnits, known: NodeUnits | undefined): NodeUnits => {
-  const pushedMs = new Map([...(known?.pushedMs ?? [])].filter(([, atMs]) => atMs >= snapshot.atMs));
-  if (known === undefined || pushedMs.size === 0 || known.bootId !== snapshot.bootId) return snapshot;
+const keepPushed = (snapshot: NodeUnits, previous: NodeUnits | undefined): NodeUnits => {
+  const pushedMs = new Map([...(previous?.pushedMs ?? [])].filter(([, atMs]) => atMs >= snapshot.atMs));
+  if (previous === undefined || pushedMs.size === 0 || previous.bootId !== snapshot.bootId) return snapshot;
   return {
     ...snapshot,
     units: snapshot.units.map((unit) => {
-      const other = pushedMs.has(unit.unit) ? unitIn(known, unit.unit) : undefined;
-      return other !== undefined && isNewer(other, unit) ? other : unit;
+      const pushedUnit = pushedMs.has(unit.unit) ? unitIn(previous, unit.unit) : undefined;
+      return pushedUnit !== undefined && isNewer(pushedUnit, unit) ? pushedUnit : unit;
     }),
     pushedMs,
   };
 };
 
 /** Carries newer pushed states, crash series and failed runs over from the previous snapshot of the same boot. */
-export const continueFrom = (snapshot: NodeUnits, known: NodeUnits | undefined): NodeUnits => {
-  const merged = keepPushed(snapshot, known);
-  const before = new Map(
-    known?.bootId === snapshot.bootId ? known?.units.map((unit) => [unit.unit, unit]) : [],
+export const continueFrom = (snapshot: NodeUnits, previous: NodeUnits | undefined): NodeUnits => {
+  const merged = keepPushed(snapshot, previous);
+  const previousUnits = new Map(
+    previous?.bootId === snapshot.bootId ? previous?.units.map((unit) => [unit.unit, unit]) : [],
   );
-  const units = merged.units.map((unit) => withPast(unit, before.get(unit.unit), merged.monotonicMs));
+  const units = merged.units.map((unit) =>
+    withRunHistory(unit, previousUnits.get(unit.unit), merged.monotonicMs),
+  );
   return { ...merged, units };
 };
 
-const isIn = (lines: readonly LogLine[], { atMs, text }: LogLine): boolean =>
+const includesLine = (lines: readonly LogLine[], { atMs, text }: LogLine): boolean =>
   lines.some((line) => line.atMs === atMs && line.text === text);
 
-/** Prepends the older lines of a `backlog` to the `kept` lines of a unit. Both are oldest first. */
-export const withBacklog = (kept: readonly LogLine[], backlog: readonly LogLine[]): readonly LogLine[] => [
-  ...backlog.filter((line) => line.atMs <= (kept[0]?.atMs ?? Infinity) && !isIn(kept, line)),
-  ...kept,
+/** Prepends the older lines of a `backlog` to the `storedLines` lines of a unit. Both are oldest first. */
+export const withBacklog = (
+  storedLines: readonly LogLine[],
+  backlog: readonly LogLine[],
+): readonly LogLine[] => [
+  ...backlog.filter(
+    (line) => line.atMs <= (storedLines[0]?.atMs ?? Infinity) && !includesLine(storedLines, line),
+  ),
+  ...storedLines,
 ];
 
 const withLines = (
@@ -87,11 +98,13 @@ const withLines = (
   { lines, isBacklog }: LogObservation,
 ): PushedEvents['logs'] => {
   const next = new Map(logs);
-  for (const [unit, all] of Map.groupBy(lines, (line) => line.unit)) {
-    const kept = next.get(unit) ?? [];
+  for (const [unit, receivedLines] of Map.groupBy(lines, (line) => line.unit)) {
+    const storedLines = next.get(unit) ?? [];
     // The feed may repeat lines that a backlog has brought a moment before.
-    const fresh = all.slice(all.findLastIndex((line) => isIn(kept, line)) + 1);
-    const merged = isBacklog ? withBacklog(kept, all) : [...kept, ...fresh];
+    const newLines = receivedLines.slice(
+      receivedLines.findLastIndex((line) => includesLine(storedLines, line)) + 1,
+    );
+    const merged = isBacklog ? withBacklog(storedLines, receivedLines) : [...storedLines, ...newLines];
     next.set(unit, withInvocations(merged).slice(-LOG_LINES_KEPT));
   }
   return next;

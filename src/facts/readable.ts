@@ -1,25 +1,25 @@
-/** Isolates observations that make the judgement throw, so that all others are still judged. */
+/** Isolates observations that make the evaluation throw, so that all others are still evaluated. */
 import type { Observation, ProbeResult, SshFailure } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 
-const WHY_CHARS = 150;
+const MAX_ERROR_CHARS = 150;
 
-/** The text for an answer that the console failed to process. `why` is the thrown value. */
-export const unreadText = (why: unknown): string =>
-  `its answer could not be read: ${sanitiseLine(why instanceof Error ? why.message : String(why), WHY_CHARS)}`;
+/** The text for a response that the console failed to process. `error` is the thrown value. */
+export const unreadText = (error: unknown): string =>
+  `its answer could not be read: ${sanitiseLine(error instanceof Error ? error.message : String(error), MAX_ERROR_CHARS)}`;
 
 /** Replaces a result by an `unread` failure, which makes the check's verdict unknown. */
-export const unreadResult = ({ atMs, phases }: ProbeResult, why: unknown): ProbeResult => ({
+export const unreadResult = ({ atMs, phases }: ProbeResult, error: unknown): ProbeResult => ({
   ok: false,
   atMs,
   phases,
-  failure: { kind: 'unread', detail: unreadText(why) },
+  failure: { kind: 'unread', detail: unreadText(error) },
 });
 
-/** The failure for an answer over ssh that could not be read. */
-export const unreadFailure = (why: unknown): SshFailure => ({
+/** The failure for a response over ssh that could not be read. */
+export const unreadFailure = (error: unknown): SshFailure => ({
   kind: 'no-systemd',
-  detail: unreadText(why),
+  detail: unreadText(error),
   remedy: 'look at the node with ssh: it answers unlike others, or this is a fault of plasmatop',
 });
 
@@ -30,32 +30,34 @@ export type Readable = {
 };
 
 /**
- * Finds the observations for which `attempt` throws. `attempt` must have no side effects. Such a check result is
+ * Finds the observations for which `tryEvaluate` throws. `tryEvaluate` must have no side effects. Such a check result is
  * replaced by an `unread` failure. Other observations are dropped, so that the facts of their node go stale. Throws if
- * `attempt` throws even without any observation.
+ * `tryEvaluate` throws even without any observation.
  */
 export const readable = (
-  all: readonly Observation[],
-  attempt: (observations: readonly Observation[]) => unknown,
+  candidates: readonly Observation[],
+  tryEvaluate: (observations: readonly Observation[]) => unknown,
 ): Readable => {
   let observations: readonly Observation[] = [];
   const faults: string[] = [];
-  // The list is bisected, because each attempt judges the whole cluster.
-  const add = (some: readonly Observation[]): void => {
+  // The list is bisected, because each attempt evaluates the whole cluster.
+  const add = (batch: readonly Observation[]): void => {
     try {
-      attempt([...observations, ...some]);
-      observations = [...observations, ...some];
+      tryEvaluate([...observations, ...batch]);
+      observations = [...observations, ...batch];
     } catch (error) {
-      if (some === all) attempt([]);
-      const [only] = some;
-      if (some.length > 1) {
-        add(some.slice(0, some.length >> 1));
-        add(some.slice(some.length >> 1));
-      } else if (only?.kind === 'probe')
-        observations = [...observations, { ...only, result: unreadResult(only.result, error) }];
-      else faults.push(`${only?.node}: ${unreadText(error)}`);
+      // If the evaluation fails without any observation too, none of them is to blame, and this call throws.
+      if (batch === candidates) tryEvaluate([]);
+      const [culprit] = batch;
+      if (batch.length > 1) {
+        const middle = Math.floor(batch.length / 2);
+        add(batch.slice(0, middle));
+        add(batch.slice(middle));
+      } else if (culprit?.kind === 'probe')
+        observations = [...observations, { ...culprit, result: unreadResult(culprit.result, error) }];
+      else faults.push(`${culprit?.node}: ${unreadText(error)}`);
     }
   };
-  add(all);
+  add(candidates);
   return { observations, faults };
 };

@@ -17,19 +17,21 @@ type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
 const isCoveredByNode = (state: Cluster | undefined, instance: InstanceState): boolean =>
   state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
 
-const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>
-  node?.reachable === false ? 'unreachable' : node?.overdue === undefined ? 'answering' : 'overdue';
+const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'responding' => {
+  if (node?.reachable === false) return 'unreachable';
+  return node?.overdue === undefined ? 'responding' : 'overdue';
+};
 
 const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] => {
-  const [was, is] = [reachabilityOf(before), reachabilityOf(node)];
-  if (was === is) return [];
-  const again = was === 'unreachable' ? 'reachable again' : 'answers checks again';
-  const reason = is === 'answering' ? again : reasonText(node.reason);
+  const [oldReachability, newReachability] = [reachabilityOf(before), reachabilityOf(node)];
+  if (oldReachability === newReachability) return [];
+  const recoveryText = oldReachability === 'unreachable' ? 'reachable again' : 'answers checks again';
+  const reason = newReachability === 'responding' ? recoveryText : reasonText(node.reason);
   return [{ subject: { kind: 'node', name: node.name }, from: before?.verdict, to: node.verdict, reason }];
 };
 
 /** True if there is no result yet: the instance or one of its checks was never polled, or is being polled again. */
-const isUnseen = (instance: InstanceState | undefined): boolean =>
+const hasNoResult = (instance: InstanceState | undefined): boolean =>
   instance === undefined ||
   (instance.verdict === 'unknown' &&
     (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
@@ -38,19 +40,19 @@ const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | 
   cluster?.oldMs !== undefined && instance?.reason?.kind === 'stale';
 
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
-  const judgedBefore = previous?.instances.get(instance.id);
-  const before = judgedBefore && asObserved(judgedBefore);
+  const previousInstance = previous?.instances.get(instance.id);
+  const before = previousInstance && asObserved(previousInstance);
   if (isCoveredByNode(next, instance)) return [];
   const wasCoveredByNode = isCoveredByNode(previous, instance);
-  const isTrouble = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
+  const hasProblem = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
   // An instance that is still down when its node answers again has had no event yet, so it gets one.
-  if (before?.verdict === instance.verdict && !(wasCoveredByNode && isTrouble)) return [];
+  if (before?.verdict === instance.verdict && !(wasCoveredByNode && hasProblem)) return [];
   // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
-  const cameBackFine = instance.verdict === 'ok' && wasCoveredByNode;
-  const isFirstResult = isUnseen(instance) || (isUnseen(before) && !isTrouble);
+  const returnedHealthy = instance.verdict === 'ok' && wasCoveredByNode;
+  const isFirstResult = hasNoResult(instance) || (hasNoResult(before) && !hasProblem);
   // When the console itself lags, the cluster gets one event and the instances get none.
-  const isLag = isStaleFromLag(next, instance) || (isStaleFromLag(previous, before) && !isTrouble);
-  if (cameBackFine || isFirstResult || isLag) return [];
+  const isLag = isStaleFromLag(next, instance) || (isStaleFromLag(previous, before) && !hasProblem);
+  if (returnedHealthy || isFirstResult || isLag) return [];
   const reason = reasonText(instance.reason);
   return [{ subject: instanceSubject(instance), from: before?.verdict, to: instance.verdict, reason }];
 };
@@ -64,28 +66,28 @@ const quorumStatus = (service: ServiceState | undefined): string | undefined => 
 };
 
 /** True if none of the instances has answered yet, as with newly discovered checks. That is not a change. */
-const awaitsFirstAnswers = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
+const awaitsFirstResults = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
 const serviceChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
   const status = quorumStatus(service);
-  const was = quorumStatus(before);
-  if (status === undefined || status === was) return [];
-  const wasSeen = was !== undefined && was !== 'unknown';
-  if (status === 'unknown' && (!wasSeen || next.oldMs || awaitsFirstAnswers(next, service.instances)))
+  const oldStatus = quorumStatus(before);
+  if (status === undefined || status === oldStatus) return [];
+  const wasKnown = oldStatus !== undefined && oldStatus !== 'unknown';
+  if (status === 'unknown' && (!wasKnown || next.oldMs || awaitsFirstResults(next, service.instances)))
     return [];
-  if (status === 'held' && !wasSeen && service.verdict === 'unknown') return [];
+  if (status === 'held' && !wasKnown && service.verdict === 'unknown') return [];
   const reason = `${status === 'held' ? 'has quorum, ' : ''}${reasonText(service.reason)}`;
   return [
     { subject: { kind: 'service', name: service.name }, from: before?.verdict, to: service.verdict, reason },
   ];
 };
 
-/** Reports that a placed service has moved to other nodes. */
+/** Reports that a service whose nodes a cluster manager chooses has moved to other nodes. */
 const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: ServiceState): Change[] => {
-  const [was = [], is = []] = [before?.placed?.nodes, placed?.nodes];
-  const oldNodes = was.filter((node) => !is.includes(node));
-  const newNodes = is.filter((node) => !was.includes(node));
+  const [previousNodes = [], currentNodes = []] = [before?.placed?.nodes, placed?.nodes];
+  const oldNodes = previousNodes.filter((node) => !currentNodes.includes(node));
+  const newNodes = currentNodes.filter((node) => !previousNodes.includes(node));
   if (oldNodes.length === 0 || newNodes.length === 0) return [];
   const reason = `moved from ${listNodes(oldNodes)} to ${listNodes(newNodes)}`;
   return [{ subject: { kind: 'service', name }, from: before?.verdict, to: verdict, reason }];
@@ -102,11 +104,12 @@ const clusterEvent = (previous: Cluster | undefined, next: Cluster, reason: stri
 const sentenceOf = ({ verdict, headline }: Cluster): string =>
   verdict === 'ok' && headline.verdict === 'unknown' ? 'All units are running.' : headline.sentence;
 
-const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
-  previous?.verdict === next.verdict ||
-  (next.verdict === 'unknown' && (previous === undefined || awaitsFirstAnswers(next, next.instances.keys())))
-    ? []
-    : [clusterEvent(previous, next, sentenceOf(next))];
+const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] => {
+  if (previous?.verdict === next.verdict) return [];
+  const isStartingUp =
+    next.verdict === 'unknown' && (previous === undefined || awaitsFirstResults(next, next.instances.keys()));
+  return isStartingUp ? [] : [clusterEvent(previous, next, sentenceOf(next))];
+};
 
 const isAbout = (cause: Finding, { subject }: Change): boolean => {
   if (subject.kind === 'node') return hasSubject(cause, { kind: 'node', node: subject.name });
@@ -117,7 +120,7 @@ const isAbout = (cause: Finding, { subject }: Change): boolean => {
   );
 };
 
-const repeated = (cluster: Cluster | undefined): readonly Finding[] =>
+const recurringCauses = (cluster: Cluster | undefined): readonly Finding[] =>
   cluster?.causes.filter(({ rhythm }) => (rhythm?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
 
 /** After its first episodes, a recurring fault gets only two events: when it starts and when it stops recurring. */
@@ -126,27 +129,33 @@ const withoutRepeats = (
   previous: Cluster | undefined,
   next: Cluster,
 ): readonly Change[] => {
-  const [before, now] = [repeated(previous), repeated(next)];
-  if (previous === undefined || before.length + now.length === 0) return changes;
-  const isIn = (causes: readonly Finding[], { id }: Finding): boolean =>
+  const [recurringBefore, recurringNow] = [recurringCauses(previous), recurringCauses(next)];
+  if (previous === undefined || recurringBefore.length + recurringNow.length === 0) return changes;
+  const includesCause = (causes: readonly Finding[], { id }: Finding): boolean =>
     causes.some((cause) => cause.id === id);
-  const ongoing = [...before, ...now].filter((cause) => isIn(previous.causes, cause) && isIn(now, cause));
-  const areAllOngoing = [...previous.causes, ...next.causes].every((cause) => isIn(ongoing, cause));
-  const begun = now
-    .filter((cause) => !isIn(before, cause))
+  const ongoingCauses = [...recurringBefore, ...recurringNow].filter(
+    (cause) => includesCause(previous.causes, cause) && includesCause(recurringNow, cause),
+  );
+  const areAllOngoing = [...previous.causes, ...next.causes].every((cause) =>
+    includesCause(ongoingCauses, cause),
+  );
+  const startMessages = recurringNow
+    .filter((cause) => !includesCause(recurringBefore, cause))
     .map((cause) => `${cause.where} fails repeatedly: ${causeText(cause)}`);
-  const ended = before
-    .filter((cause) => !isIn(now, cause) && previous.verdict === next.verdict)
+  const endMessages = recurringBefore
+    .filter((cause) => !includesCause(recurringNow, cause) && previous.verdict === next.verdict)
     .map(
       (cause) =>
-        `${cause.where} ${isIn(next.causes, cause) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
+        `${cause.where} ${includesCause(next.causes, cause) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
     );
   return [
-    ...[...begun, ...ended].map((reason) => clusterEvent(previous, next, reason)),
+    ...[...startMessages, ...endMessages].map((reason) => clusterEvent(previous, next, reason)),
     ...changes.filter((change) =>
       change.subject.kind === 'cluster'
         ? !areAllOngoing
-        : !ongoing.some((cause) => isAbout(cause, change) && (change.to === 'ok' || now.includes(cause))),
+        : !ongoingCauses.some(
+            (cause) => isAbout(cause, change) && (change.to === 'ok' || recurringNow.includes(cause)),
+          ),
     ),
   ];
 };

@@ -40,7 +40,8 @@ const ESC_MS = 20;
  */
 const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   const timer = createQuietTimer();
-  let awaited: unknown;
+  /** Identifies what waits for the pause in typing, such as an open confirmation. */
+  let waiter: unknown;
   let isDrawn = false;
   const restart = (): void => {
     const wait = awaitedQuiet(store.getState());
@@ -48,14 +49,14 @@ const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   };
   const onChange = (): void => {
     const wait = awaitedQuiet(store.getState());
-    if (wait?.of === awaited) return;
+    if (wait?.of === waiter) return;
     timer.stop();
-    awaited = wait?.of;
+    waiter = wait?.of;
     isDrawn = false;
     if (wait === undefined) return;
     drawn().then(
       () => {
-        if (awaited !== wait.of) return;
+        if (waiter !== wait.of) return;
         isDrawn = true;
         restart();
       },
@@ -74,33 +75,43 @@ const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   };
 };
 
+/** Passes the keys and pasted texts of one read to the store. Keys without a paste among them are passed together. */
+const dispatchKeys = (store: StateStore, keys: Keys['keys']): void => {
+  const chords = keys.filter((key) => typeof key === 'string');
+  const previousState = store.getState();
+  try {
+    if (chords.length === keys.length) press(store, chords);
+    else {
+      for (const key of keys) {
+        if (typeof key === 'string') press(store, [key]);
+        else paste(store, key.pasted);
+      }
+    }
+  } catch (error) {
+    // A view whose rows throw also makes its keys throw. The error is safe to drop only if nothing changed.
+    if (store.getState() !== previousState) throw error;
+    debugError('key', error);
+    store.dispatch({
+      kind: 'notice',
+      text: 'this key failed and did nothing: a bug to report',
+      tone: 'bad',
+    });
+  }
+};
+
 export const createKeyboard = (options: KeyboardOptions): Keyboard => {
   const { store, stdin, stdout, drawn, hasCodes, acksKeys } = options;
-  let stop: (() => void) | undefined;
+  let stopListening: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();
     const escTimer = createQuietTimer();
-    const quiet = createQuietDetector(store, drawn);
+    const quietDetector = createQuietDetector(store, drawn);
     /** The state before the last Esc, as long as that Esc may turn out to be the start of another key. */
     let beforeEsc: AppState | undefined;
     const handleKeys = ({ keys, isEscUndone }: Keys): void => {
       if (isEscUndone && beforeEsc !== undefined) store.dispatch({ kind: 'esc-undone', before: beforeEsc });
-      const chords = keys.filter((key) => typeof key === 'string');
-      const before = store.getState();
-      try {
-        if (chords.length === keys.length) press(store, chords);
-        else for (const key of keys) typeof key === 'string' ? press(store, [key]) : paste(store, key.pasted);
-      } catch (error) {
-        // A view whose rows throw also makes its keys throw. The error is safe to drop only if nothing changed.
-        if (store.getState() !== before) throw error;
-        debugError('key', error);
-        store.dispatch({
-          kind: 'notice',
-          text: 'this key failed and did nothing: a bug to report',
-          tone: 'bad',
-        });
-      }
-      quiet.onKey();
+      dispatchKeys(store, keys);
+      quietDetector.onKey();
       if (acksKeys && keys.length > 0)
         void drawn().then(
           () => stdout.write(KEYS_DRAWN),
@@ -121,21 +132,21 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
     return () => {
       stdin.off('data', onData);
       escTimer.stop();
-      quiet.end();
+      quietDetector.end();
     };
   };
   return {
     take: () => {
-      if (stop !== undefined) return;
+      if (stopListening !== undefined) return;
       stdin.setRawMode(true);
       if (hasCodes) stdout.write(PASTE_ON);
-      stop = listen();
+      stopListening = listen();
       stdin.resume();
     },
     release: () => {
-      if (stop === undefined) return;
-      stop();
-      stop = undefined;
+      if (stopListening === undefined) return;
+      stopListening();
+      stopListening = undefined;
       if (hasCodes) stdout.write(PASTE_OFF);
       stdin.setRawMode(false);
       stdin.pause();

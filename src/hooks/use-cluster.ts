@@ -1,4 +1,4 @@
-/** Gives components the judged cluster. */
+/** Gives components the evaluated cluster. */
 import type { Cluster } from '../model/cluster.ts';
 import { shown } from '../state/state.ts';
 import { useSelector } from './use-store.ts';

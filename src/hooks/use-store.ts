@@ -7,30 +7,31 @@ import type { StateStore } from '../state/store.ts';
 
 export const StoreContext = createContext<DrawnStores | undefined>(undefined);
 
-type Pace = keyof DrawnStores;
+/** How often a component updates: at every state (`live`), at each `cursor` move, or once the cursor is at `rest`. */
+type UpdateRate = keyof DrawnStores;
 
 /** Returns the store that updates at this pace (see `drawnStores`). Throws outside a `StoreContext`. */
-export const useStore = (pace: Pace = 'live'): StateStore => {
+export const useStore = (rate: UpdateRate = 'live'): StateStore => {
   const stores = use(StoreContext);
   if (stores === undefined) throw new Error('useStore needs a StoreContext above it');
-  return stores[pace];
+  return stores[rate];
 };
 
 /** Selects a value, and renders again when its identity changes. `select` must not build a new object on each call. */
-export const useSelector = <Value>(select: (state: AppState) => Value, pace: Pace = 'rest'): Value => {
-  const { subscribe, getState } = useStore(pace);
+export const useSelector = <Value>(select: (state: AppState) => Value, rate: UpdateRate = 'rest'): Value => {
+  const { subscribe, getState } = useStore(rate);
   return useSyncExternalStore(subscribe, () => select(getState()));
 };
 
 /** Like `useSelector`, for a `select` that builds small plain objects. The results are compared deeply. */
-export const useDerived = <Value>(select: (state: AppState) => Value, pace?: Pace): Value => {
+export const useDerived = <Value>(select: (state: AppState) => Value, rate?: UpdateRate): Value => {
   const last = useRef<Value>(undefined);
   let lastState: AppState | undefined;
   return useSelector((state) => {
     if (state !== lastState) last.current = share(last.current, select(state));
     lastState = state;
     return last.current as Value;
-  }, pace);
+  }, rate);
 };
 
 /** The whole state, for a page that shows much of it. Renders again at every change. */

@@ -11,12 +11,12 @@ export type Clock = {
   readonly monotonic: () => number;
   /** Monotonic time in ms that pauses while this process cannot run, to measure how long others take. */
   readonly served: () => number;
-  /** Calls `then` once, after `ms`. */
-  readonly after: (ms: number, then: () => void) => CancelTimer;
-  /** Calls `then` every `ms`, for the first time after `ms`. */
-  readonly every: (ms: number, then: () => void) => CancelTimer;
-  /** Like `after`, in `served` time: a deadline does not pass while an answer that came in time is still unread. */
-  readonly afterServed: (ms: number, then: () => void) => CancelTimer;
+  /** Calls `callback` once, after `ms`. */
+  readonly after: (ms: number, callback: () => void) => CancelTimer;
+  /** Calls `callback` every `ms`, for the first time after `ms`. */
+  readonly every: (ms: number, callback: () => void) => CancelTimer;
+  /** Like `after`, in active time: a deadline does not pass while a response that came in time is still unread. */
+  readonly afterServed: (ms: number, callback: () => void) => CancelTimer;
   readonly timeout: (ms: number) => AbortSignal;
 };
 
@@ -24,12 +24,12 @@ export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
   served: servedMs,
-  after: (ms, then) => {
-    const timer = setTimeout(then, ms);
+  after: (ms, callback) => {
+    const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);
   },
-  every: (ms, then) => {
-    const timer = setInterval(then, ms);
+  every: (ms, callback) => {
+    const timer = setInterval(callback, ms);
     return () => clearInterval(timer);
   },
   afterServed,

@@ -6,9 +6,9 @@ export type DebugNote = { readonly what: string } & Readonly<Record<string, stri
 
 export const debugChannel = channel('plasmatop:debug');
 
-/** Publishes an entry. `make` is called only if the channel has a subscriber. */
-export const debugNote = (make: () => DebugNote): void => {
-  if (debugChannel.hasSubscribers) debugChannel.publish(make());
+/** Publishes an entry. `createEntry` is called only if the channel has a subscriber. */
+export const debugNote = (createEntry: () => DebugNote): void => {
+  if (debugChannel.hasSubscribers) debugChannel.publish(createEntry());
 };
 
 /** Logs an error that was caught. `where` names the code that threw it. */

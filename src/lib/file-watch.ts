@@ -33,24 +33,28 @@ export const watchFiles = ({
   onChange,
   isUnsettled = () => false,
 }: FileWatchOptions): (() => void) => {
-  let known: string | undefined;
-  let last: string | undefined;
+  let reportedFingerprint: string | undefined;
+  let previousFingerprint: string | undefined;
   let timer: NodeJS.Timeout | undefined;
   let isClosed = false;
-  let polls = 0;
+  let unsettledPolls = 0;
   const pollOnce = async (): Promise<void> => {
-    const now = (await Promise.all(files().map(fingerprintOf))).join('\n');
+    const fingerprint = (await Promise.all(files().map(fingerprintOf))).join('\n');
     if (isClosed) return;
-    known ??= now;
-    polls = isUnsettled() ? polls + 1 : 0;
-    if ((now !== known && now === last) || polls >= UNSETTLED_POLLS) {
-      if (now === last) known = now;
-      polls = 0;
+    reportedFingerprint ??= fingerprint;
+    unsettledPolls = isUnsettled() ? unsettledPolls + 1 : 0;
+    if (
+      (fingerprint !== reportedFingerprint && fingerprint === previousFingerprint) ||
+      unsettledPolls >= UNSETTLED_POLLS
+    ) {
+      if (fingerprint === previousFingerprint) reportedFingerprint = fingerprint;
+      unsettledPolls = 0;
       onChange();
     }
-    last = now;
+    previousFingerprint = fingerprint;
     // Align the poll to a multiple of the interval, when other timers wake the process anyway.
-    timer = setTimeout(() => void pollOnce(), everyMs * 1.5 - ((performance.now() + everyMs / 2) % everyMs));
+    const offsetFromMultipleMs = ((performance.now() + everyMs / 2) % everyMs) - everyMs / 2;
+    timer = setTimeout(() => void pollOnce(), everyMs - offsetFromMultipleMs);
   };
   void pollOnce();
   return () => {

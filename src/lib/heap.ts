@@ -24,10 +24,10 @@ const flagsFor = (growthPercent: number, mayYoungGrow: boolean): string =>
   `--heap-growing-percent=${growthPercent} --semi-space-growth-factor=${mayYoungGrow ? 2 : 1}`;
 
 const currentFlags = (): string => {
-  const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
-  const oldBytes = getHeapStatistics().used_heap_size - (young?.space_used_size ?? 0);
+  const youngSpace = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const oldBytes = getHeapStatistics().used_heap_size - (youngSpace?.space_used_size ?? 0);
   const { youngBytes, growthPercent } = oldBytes < LARGE_HEAP_BYTES ? LIMITS.small : LIMITS.large;
-  return flagsFor(growthPercent, (young?.space_size ?? 0) < 0.75 * youngBytes);
+  return flagsFor(growthPercent, (youngSpace?.space_size ?? 0) < 0.75 * youngBytes);
 };
 
 /** `--max-semi-space-size` has no effect after the start, so the growth is switched on or off after each collection. */
@@ -35,9 +35,9 @@ export const limitHeapGrowth = (): void => {
   let flags = flagsFor(LIMITS.small.growthPercent, false);
   setFlagsFromString(`${FIXED_FLAGS} ${flags}`);
   const observer = new PerformanceObserver(() => {
-    const next = currentFlags();
-    if (next !== flags) setFlagsFromString(next);
-    flags = next;
+    const nextFlags = currentFlags();
+    if (nextFlags !== flags) setFlagsFromString(nextFlags);
+    flags = nextFlags;
   });
   setTimeout(() => observer.observe({ type: 'gc' }), START_MS).unref();
 };

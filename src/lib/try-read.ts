@@ -2,8 +2,8 @@
 import { type Context, createContext, Script } from 'node:vm';
 import { codeOf } from './error-code.ts';
 
-/** The largest legitimate answers take a fraction of this time. */
-const READ_MS = 500;
+/** The largest legitimate responses take a fraction of this time. */
+const DEFAULT_LIMIT_MS = 500;
 
 /** No built-in parser is slow on shorter input, so callers skip the time limit, which costs a thread. */
 export const SHORT_BYTES = 4096;
@@ -13,24 +13,25 @@ export type Read<T> = { readonly ok: true; readonly value: T } | { readonly ok: 
 const CALL = new Script('read()');
 let context: Context | undefined;
 
-const usedMs = (): number => {
+const cpuTimeMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
 
 /** Uses `vm`, because only its timeout can interrupt a running regular expression or loop. */
-const inTime = <T>(read: () => T, limitMs: number): T => {
+const runWithTimeLimit = <T>(read: () => T, limitMs: number): T => {
   context ??= createContext();
   context.read = read;
   try {
     for (let timeout = limitMs; ; timeout *= 2) {
-      const beforeMs = usedMs();
+      const cpuBeforeMs = cpuTimeMs();
       try {
         return CALL.runInContext(context, { timeout });
       } catch (error) {
         if (codeOf(error) !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
         // Only CPU time counts. If this process was starved of CPU, the parse is retried with a longer timeout.
-        if (usedMs() - beforeMs >= limitMs / 2) throw new Error(`reading it takes more than ${limitMs} ms`);
+        if (cpuTimeMs() - cpuBeforeMs >= limitMs / 2)
+          throw new Error(`reading it takes more than ${limitMs} ms`);
       }
     }
   } finally {
@@ -42,9 +43,9 @@ const inTime = <T>(read: () => T, limitMs: number): T => {
  * Calls `read` and returns its value or its error message (`why`, not sanitised). With `mayBeSlow`, the call is limited
  * to `limitMs`. `read` must then have no side effects, because it may be interrupted and called again. Never throws.
  */
-export const tryRead = <T>(read: () => T, mayBeSlow = false, limitMs = READ_MS): Read<T> => {
+export const tryRead = <T>(read: () => T, mayBeSlow = false, limitMs = DEFAULT_LIMIT_MS): Read<T> => {
   try {
-    return { ok: true, value: mayBeSlow ? inTime(read, limitMs) : read() };
+    return { ok: true, value: mayBeSlow ? runWithTimeLimit(read, limitMs) : read() };
   } catch (error) {
     return { ok: false, why: error instanceof Error ? error.message : String(error) };
   }

@@ -28,7 +28,7 @@ const MAX_WORKERS = 4;
 /** A worker takes its servers for usable until it has checked them, so a count must last this long to be usual, ms. */
 const SETTLED_MS = 30_000;
 /** A server that has gone down this often within `FLAP_WINDOW_MS` is flapping. */
-const FALLS_TO_FLAP = 4;
+const FAILURES_TO_FLAP = 4;
 const FLAP_WINDOW_MS = 180_000;
 
 /** Versions before 2.5 put the day and the time before the process id. "config" marks the lines of a start or reload. */
@@ -45,7 +45,7 @@ const FAILED_CHECK = /^Health check for (?:backup )?server ([\w.:-]+)\/([\w.:-]+
 const COUNTS = /\. (\d+) active and (\d+) backup servers /u;
 
 /** The first matching pattern gives the new state of a server. */
-const CHANGES = [
+const STATE_PATTERNS = [
   [
     'maintenance',
     /^(?:is going DOWN for|was \w+ and now enters|enters drain|is DRAIN|is stopping|remains in)/u,
@@ -55,23 +55,24 @@ const CHANGES = [
 ] as const;
 
 type Server = Omit<UnusableServer, 'state'> & {
-  readonly state: (typeof CHANGES)[number][0];
+  readonly state: (typeof STATE_PATTERNS)[number][0];
   /** The latest failures, oldest first. */
-  readonly falls: readonly UnusableServer[];
+  readonly failures: readonly UnusableServer[];
 };
 
-type History = {
+type BackendHistory = {
   readonly servers: Map<string, Server>;
-  /** Undefined until a line has given the count. */
+  /** The number of usable servers; undefined until a line has given it. */
   usable?: number;
   /** When `usable` last changed. */
   changedMs: number;
+  /** The highest number of usable servers that has lasted for `SETTLED_MS`. */
   usual: number;
   /** The newest line about a failed check. */
   failedCheck?: { readonly server: string; readonly text: string };
 };
 
-type Worker = { readonly backends: Map<string, History>; startMs?: number };
+type Worker = { readonly backends: Map<string, BackendHistory>; startMs?: number };
 
 /** The state of one run of the unit. `current` and `loading` are process ids of workers. */
 export type BalancerLog = { readonly workers: Map<string, Worker>; current?: string; loading?: string };
@@ -84,27 +85,29 @@ export const isAboutBackend = (text: string): boolean =>
     text,
   );
 
-const workerOf = ({ workers }: BalancerLog, pid: string): Worker => {
+const ensureWorker = ({ workers }: BalancerLog, pid: string): Worker => {
   const worker = workers.get(pid) ?? { backends: new Map() };
   workers.set(pid, worker);
   return worker;
 };
 
-const historyOf = ({ backends, startMs }: Worker, name: string, atMs: number): History => {
+const ensureHistory = ({ backends, startMs }: Worker, name: string, atMs: number): BackendHistory => {
   const history = backends.get(name) ?? { servers: new Map(), changedMs: startMs ?? atMs, usual: 0 };
   if (backends.size < MAX_BACKENDS) backends.set(name, history);
   return history;
 };
 
-const usualAt = ({ usable = 0, usual, changedMs }: History, atMs: number): number =>
+const usualCountAt = ({ usable = 0, usual, changedMs }: BackendHistory, atMs: number): number =>
   atMs - changedMs >= SETTLED_MS ? Math.max(usual, usable) : usual;
 
-const setUsable = (history: History, usable: number, atMs: number): void => {
-  if (usable !== history.usable)
-    Object.assign(history, { usual: usualAt(history, atMs), usable, changedMs: atMs });
+const setUsable = (history: BackendHistory, usable: number, atMs: number): void => {
+  if (usable === history.usable) return;
+  history.usual = usualCountAt(history, atMs);
+  history.usable = usable;
+  history.changedMs = atMs;
 };
 
-/** Extracts why a server is unusable from the text after its name. The server's own words are left out if a code exists. */
+/** Extracts why a server is unusable from the text after its name. Its own message is left out if a code exists. */
 const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => {
   const [, check, code, info] = /, reason: ([\w /-]+)(, code: \d+)?(?:, info: "([^"]*)")?/u.exec(text) ?? [];
   if (check === undefined) {
@@ -117,48 +120,63 @@ const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => 
   return { reason, declines: /^(?:Layer7|External)/u.test(check) };
 };
 
-const changeServer = (history: History, name: string, text: string, atMs: number): void => {
-  const [state] = CHANGES.find(([, pattern]) => pattern.test(text)) ?? [];
-  if (state === undefined) return;
-  const before = history.servers.get(name);
-  const wasUp = (before?.state ?? 'up') === 'up';
+/** Updates the number of usable servers from the line about one server's change. */
+const updateUsableCount = (
+  history: BackendHistory,
+  { text, wasUp, isUp }: Readonly<{ text: string; wasUp: boolean; isUp: boolean }>,
+  atMs: number,
+): void => {
   const [, active, backup] = COUNTS.exec(text) ?? [];
   if (active !== undefined) {
     const usable = Number(active) + Number(backup);
-    history.usable ??= usable + (state === 'up' ? -1 : 1);
+    // The first line about a backend also implies the count before the change.
+    history.usable ??= usable + (isUp ? -1 : 1);
     setUsable(history, usable, atMs);
-  } else if (state === 'up' && (!wasUp || history.usable === 0))
+  } else if (isUp && (!wasUp || history.usable === 0)) {
     // The line for the end of a maintenance has no counts.
     setUsable(history, (history.usable ?? 0) + 1, atMs);
-  if (before?.state === state || (!before && history.servers.size >= MAX_SERVERS)) return;
+  }
+};
+
+const changeServer = (history: BackendHistory, name: string, text: string, atMs: number): void => {
+  const [state] = STATE_PATTERNS.find(([, pattern]) => pattern.test(text)) ?? [];
+  if (state === undefined) return;
+  const previous = history.servers.get(name);
+  const wasUp = (previous?.state ?? 'up') === 'up';
+  updateUsableCount(history, { text, wasUp, isUp: state === 'up' }, atMs);
+  if (previous?.state === state || (!previous && history.servers.size >= MAX_SERVERS)) return;
   const checkText = state === 'down' && history.failedCheck?.server === name ? history.failedCheck.text : '';
   const server = { name: sanitiseLine(name, NAME_CHARS), ...reasonIn(text + checkText), sinceMs: atMs };
-  const falls = [...(before?.falls ?? []), ...(state === 'down' && wasUp ? [{ ...server, state }] : [])];
-  history.servers.set(name, { ...server, state, falls: falls.slice(-FALLS_TO_FLAP) });
+  const failures = [
+    ...(previous?.failures ?? []),
+    ...(state === 'down' && wasUp ? [{ ...server, state }] : []),
+  ];
+  history.servers.set(name, { ...server, state, failures: failures.slice(-FAILURES_TO_FLAP) });
 };
 
 /** Gives a restored server the state that it had in the previous worker, which may be a maintenance. */
 const keepEarlierState = (
-  history: History,
-  earlier: History | undefined,
+  history: BackendHistory,
+  previousHistory: BackendHistory | undefined,
   name: string,
   atMs: number,
 ): void => {
-  const server = earlier?.servers.get(name);
-  if (earlier === undefined || server === undefined || server.state === 'up') return;
+  const server = previousHistory?.servers.get(name);
+  if (previousHistory === undefined || server === undefined || server.state === 'up') return;
   if (history.servers.has(name)) history.servers.set(name, server);
-  history.usual = usualAt(earlier, atMs);
+  history.usual = usualCountAt(previousHistory, atMs);
 };
 
 const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number): void => {
-  const [, emptied] = NO_SERVER.exec(text) ?? [];
-  const [, backend = emptied, server = '', rest = ''] = SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
+  const [, emptyBackend] = NO_SERVER.exec(text) ?? [];
+  const [, backend = emptyBackend, server = '', message = ''] =
+    SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
   if (backend === undefined) return;
-  const history = historyOf(workerOf(log, pid), backend, atMs);
-  if (emptied !== undefined) setUsable(history, 0, atMs);
-  else if (rest.startsWith(',')) history.failedCheck = { server, text: rest };
-  else changeServer(history, server, rest, atMs);
-  if (rest.startsWith(RESTORED))
+  const history = ensureHistory(ensureWorker(log, pid), backend, atMs);
+  if (emptyBackend !== undefined) setUsable(history, 0, atMs);
+  else if (message.startsWith(',')) history.failedCheck = { server, text: message };
+  else changeServer(history, server, message, atMs);
+  if (message.startsWith(RESTORED))
     keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
 };
 
@@ -170,7 +188,9 @@ const addMasterLine = (log: BalancerLog, master: string, text: string, atMs: num
   const { pid, isReady } = WORKER.exec(text)?.groups ?? {};
   if (pid !== undefined) {
     log.loading = pid;
-    const { backends } = Object.assign(workerOf(log, pid), { startMs: atMs });
+    const worker = ensureWorker(log, pid);
+    worker.startMs = atMs;
+    const { backends } = worker;
     for (const [name, history] of log.workers.get(master)?.backends ?? [])
       if (!backends.has(name)) backends.set(name, history);
   }
@@ -193,24 +213,24 @@ export const addBalancerEntry = (log: BalancerLog, entry: BalancerEntry): void =
   if (!isGenuine || pid === '') return;
   if (!isSyslog) addMasterLine(log, pid, text.slice(prefix.length), atMs);
   addWorkerLine(log, pid, text.slice(prefix.length), atMs);
-  for (const old of [...log.workers.keys()].filter((one) => one !== log.current).slice(0, -MAX_WORKERS))
-    log.workers.delete(old);
+  for (const oldPid of [...log.workers.keys()].filter((one) => one !== log.current).slice(0, -MAX_WORKERS))
+    log.workers.delete(oldPid);
 };
 
-const backendAt = (name: string, history: History, nowMs: number): Backend | [] => {
+const backendAt = (name: string, history: BackendHistory, nowMs: number): Backend | [] => {
   const { usable, changedMs } = history;
   const servers = [...history.servers.values()].toSorted((a, b) => b.sinceMs - a.sinceMs);
-  const unusable = servers.flatMap(({ falls: _, state, ...rest }) =>
-    state === 'up' ? [] : { ...rest, state },
+  const unusable = servers.flatMap(({ failures: _, state, ...server }) =>
+    state === 'up' ? [] : { ...server, state },
   );
   const flapping = servers
-    .map(({ falls }) => falls.at(-FALLS_TO_FLAP))
+    .map(({ failures }) => failures.at(-FAILURES_TO_FLAP))
     .find((first) => first && nowMs - first.sinceMs < FLAP_WINDOW_MS);
   if (usable === undefined || (usable > 0 && unusable.length === 0 && !flapping)) return [];
   return {
     name: sanitiseLine(name, NAME_CHARS),
     usable,
-    usual: usualAt(history, nowMs),
+    usual: usualCountAt(history, nowMs),
     unusable,
     ...(usable === 0 && nowMs - changedMs >= FAILOVER_MS && { lostMs: changedMs }),
     ...(flapping && { flapping }),

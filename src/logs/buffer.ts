@@ -18,35 +18,40 @@ const EMPTY_TALLY: LogTally = {
   skewMs: 0,
 };
 
-type Fresh = { readonly rows: readonly LogRow[]; readonly tally: LogTally };
+type BatchRows = { readonly rows: readonly LogRow[]; readonly tally: LogTally };
 
 /** Turns a batch into rows, with marks for gaps, dropped lines and reboots, and updates the node's tally. */
-const rowsOf = (batch: LogBatch, before: LogTally, clock: NodeClock | undefined, firstSeq: number): Fresh => {
+const rowsOf = (
+  batch: LogBatch,
+  previous: LogTally,
+  clock: NodeClock | undefined,
+  firstSeq: number,
+): BatchRows => {
   const { node, entries, shed } = batch;
-  const { keysUs, skewMs } = placeEntries(entries, clock, before.lastKeyUs, before.skewMs);
+  const { keysUs, skewMs } = placeEntries(entries, clock, previous.lastKeyUs, previous.skewMs);
   const rows: LogRow[] = [];
-  const startUs = keysUs[0] ?? before.lastKeyUs;
-  const mark = (keyUs: number, kind: LogMark): void => {
+  const startUs = keysUs[0] ?? previous.lastKeyUs;
+  const addMark = (keyUs: number, kind: LogMark): void => {
     // The first line has no predecessor to be marked off from.
     if (Number.isFinite(keyUs))
       rows.push({ kind: 'mark', seq: firstSeq + rows.length, keyUs, node, mark: kind });
   };
-  if (batch.gap === true && before.came > 0) mark(startUs, { kind: 'gap' });
-  if (shed > 0) mark(startUs, { kind: 'shed', count: shed });
-  let { boot } = before;
+  if (batch.gap === true && previous.came > 0) addMark(startUs, { kind: 'gap' });
+  if (shed > 0) addMark(startUs, { kind: 'shed', count: shed });
+  let { boot } = previous;
   for (const [index, entry] of entries.entries()) {
     const keyUs = keysUs[index] ?? startUs;
     if (entry.boot !== undefined && boot !== undefined && entry.boot !== boot)
-      mark(keyUs, { kind: 'rebooted' });
+      addMark(keyUs, { kind: 'rebooted' });
     boot = entry.boot ?? boot;
     rows.push({ kind: 'line', seq: firstSeq + rows.length, keyUs, node, line: entry.line });
   }
   const tally: LogTally = {
-    kept: before.kept + rows.length,
-    evicted: before.evicted,
-    shed: before.shed + shed,
-    came: before.came + entries.length,
-    lastKeyUs: keysUs.findLast((_, at) => !entries[at]?.line.file) ?? before.lastKeyUs,
+    kept: previous.kept + rows.length,
+    evicted: previous.evicted,
+    shed: previous.shed + shed,
+    came: previous.came + entries.length,
+    lastKeyUs: keysUs.findLast((_, index) => !entries[index]?.line.file) ?? previous.lastKeyUs,
     boot,
     skewMs,
   };
@@ -57,17 +62,17 @@ const rowsOf = (batch: LogBatch, before: LogTally, clock: NodeClock | undefined,
 export const inOrder = (a: LogRow, b: LogRow): number => a.keyUs - b.keyUs || a.seq - b.seq;
 
 /** Removes the oldest rows of each node that has more than `capacity`. */
-const bounded = (
+const evictOverCapacity = (
   rows: readonly LogRow[],
   tallies: ReadonlyMap<NodeName, LogTally>,
   capacity: number,
 ): Pick<LogBuffer, 'rows' | 'tallies'> => {
   const surplus = new Map([...tallies].map(([node, { kept }]) => [node, Math.max(0, kept - capacity)]));
   if ([...surplus.values()].every((count) => count === 0)) return { rows, tallies };
-  const next = new Map(
+  const newTallies = new Map(
     [...tallies].map(([node, tally]): [NodeName, LogTally] => {
-      const removed = surplus.get(node) ?? 0;
-      return [node, { ...tally, kept: tally.kept - removed, evicted: tally.evicted + removed }];
+      const evictedCount = surplus.get(node) ?? 0;
+      return [node, { ...tally, kept: tally.kept - evictedCount, evicted: tally.evicted + evictedCount }];
     }),
   );
   const remaining = rows.filter(({ node }) => {
@@ -75,17 +80,27 @@ const bounded = (
     if (excess > 0) surplus.set(node, excess - 1);
     return excess === 0;
   });
-  return { rows: remaining, tallies: next };
+  return { rows: remaining, tallies: newTallies };
 };
+
+/** Only the ends of two lines are compared, because their prefixes may differ. */
+const COMPARED_END_CHARS = 30;
 
 /** Removes the lines of files that are also in the journal, since some programs write to both. */
 const withoutCopies = (batch: LogBatch, { rows }: LogBuffer, batches: readonly LogBatch[]): LogBatch => {
   if (!batch.entries.some(({ line }) => line.file)) return batch;
-  const keyOf = ({ atMs, text }: LogLine): string => `${Math.floor(atMs / 1000)} ${text.slice(-30)}`;
-  const kept = rows.flatMap((row) => (row.kind === 'line' && row.node === batch.node ? row : []));
-  const all = [...kept, ...batches.flatMap(({ node, entries }) => (node === batch.node ? entries : []))];
-  const known = new Set(all.flatMap(({ line }) => (line.file ? [] : keyOf(line))));
-  return { ...batch, entries: batch.entries.filter(({ line }) => !line.file || !known.has(keyOf(line))) };
+  const keyOf = ({ atMs, text }: LogLine): string =>
+    `${Math.floor(atMs / 1000)} ${text.slice(-COMPARED_END_CHARS)}`;
+  const bufferedRows = rows.flatMap((row) => (row.kind === 'line' && row.node === batch.node ? row : []));
+  const nodeEntries = [
+    ...bufferedRows,
+    ...batches.flatMap(({ node, entries }) => (node === batch.node ? entries : [])),
+  ];
+  const journalKeys = new Set(nodeEntries.flatMap(({ line }) => (line.file ? [] : keyOf(line))));
+  return {
+    ...batch,
+    entries: batch.entries.filter(({ line }) => !line.file || !journalKeys.has(keyOf(line))),
+  };
 };
 
 /** Adds new batches; each node keeps at most `capacity` rows. */
@@ -96,7 +111,7 @@ export const appendBatches = (
   capacity: number,
 ): LogBuffer => {
   const tallies = new Map(buffer.tallies);
-  const fresh: LogRow[] = [];
+  const newRows: LogRow[] = [];
   let { nextSeq } = buffer;
   for (const batch of batches) {
     const { rows, tally } = rowsOf(
@@ -105,11 +120,11 @@ export const appendBatches = (
       clockOf(batch.node),
       nextSeq,
     );
-    for (const row of rows) fresh.push(row);
+    for (const row of rows) newRows.push(row);
     nextSeq += rows.length;
     tallies.set(batch.node, tally);
   }
-  return { ...bounded([...buffer.rows, ...fresh].sort(inOrder), tallies, capacity), nextSeq };
+  return { ...evictOverCapacity([...buffer.rows, ...newRows].sort(inOrder), tallies, capacity), nextSeq };
 };
 
 /** How many lines of all nodes were dropped because they came too fast. */

@@ -23,14 +23,15 @@ const RETRY_LOOP = /\b(?:giving up|gave up|retry(?:ing)?|trying again|attempts?|
 /** A detail after a colon, an error code, a quoted name or a path. A program's own name before a colon is none. */
 const DETAIL = / .{0,200}: \S|\(\d+\)|["'`]\S{1,200}["'`]|\s\/\w/u;
 
-/** 0: the message says only that something has failed. 1: it says what has failed. 2: it also gives a reason or detail. */
-const specificityOf = ({ text, isTrace }: LogRecord): number => {
+/** A `vague` message says only that something has failed, a `plain` one says what, and a `detailed` one also why. */
+const specificityOf = ({ text, isTrace }: LogRecord): 'vague' | 'plain' | 'detailed' => {
   const message = messageOf(text);
   const isStructuredError = hasErrorField(text) || (hasFields(text) && levelOf(text) === ERROR);
-  if (isTrace || isStructuredError || statesReason(message)) return 2;
+  if (isTrace || isStructuredError || statesReason(message)) return 'detailed';
   const words = templateOf(message).split(' ');
-  if (RETRY_LOOP.test(message) || words.every((word) => word === '' || OUTCOME_WORD.test(word))) return 0;
-  return DETAIL.test(message) ? 2 : 1;
+  if (RETRY_LOOP.test(message) || words.every((word) => word === '' || OUTCOME_WORD.test(word)))
+    return 'vague';
+  return DETAIL.test(message) ? 'detailed' : 'plain';
 };
 
 /** The classes of records, the best explanation last. */
@@ -45,6 +46,8 @@ const RANK = {
   specificError: 6,
 };
 
+const ERROR_RANKS = { vague: RANK.vagueError, plain: RANK.error, detailed: RANK.specificError };
+
 const rankOf = (record: LogRecord): number => {
   const { text, priority, isTrace } = record;
   const hasReason = statesReason(messageOf(text));
@@ -56,9 +59,10 @@ const rankOf = (record: LogRecord): number => {
     return hasReason ? RANK.warningWithReason : RANK.warning;
   }
   if (isTolerated(record.lines[0]?.text ?? text)) return RANK.warning;
-  return [RANK.vagueError, RANK.error, RANK.specificError][specificityOf(record)] ?? RANK.none;
+  return ERROR_RANKS[specificityOf(record)];
 };
 
+/** `template` is the message without its numbers and ids, by which repetitions are recognised. */
 type Candidate = { readonly record: LogRecord; readonly rank: number; readonly template: string };
 
 const candidateOf = (record: LogRecord): Candidate => ({
@@ -71,24 +75,26 @@ const candidateOf = (record: LogRecord): Candidate => ({
 const PAUSE_MS = 500;
 
 /** Whether the program retried after this error, got past it, and later met a new error that is as specific. */
-const isOvercome = ({ record, rank, template }: Candidate, all: readonly Candidate[]): boolean => {
-  const same = all.filter((other) => other.template === template);
-  if (same.length === 1 && !blamesPeer(record)) return false;
-  const untilMs = (same.at(-1)?.record.atMs ?? 0) + PAUSE_MS;
-  const known = new Set(all.flatMap((other) => (other.record.atMs < untilMs ? other.template : [])));
-  return all.some(
-    (other) => other.rank >= Math.min(rank, RANK.warningWithError) && !known.has(other.template),
+const wasOvercome = ({ record, rank, template }: Candidate, candidates: readonly Candidate[]): boolean => {
+  const repetitions = candidates.filter((other) => other.template === template);
+  if (repetitions.length === 1 && !blamesPeer(record)) return false;
+  const untilMs = (repetitions.at(-1)?.record.atMs ?? 0) + PAUSE_MS;
+  const earlierTemplates = new Set(
+    candidates.flatMap((other) => (other.record.atMs < untilMs ? other.template : [])),
+  );
+  return candidates.some(
+    (other) => other.rank >= Math.min(rank, RANK.warningWithError) && !earlierTemplates.has(other.template),
   );
 };
 
 /** The best error; undefined if there is none. Among equals the first wins, because the later ones follow from it. */
 const bestError = (records: readonly LogRecord[]): Candidate | undefined => {
-  const known = knownRecord(records);
-  if (known !== undefined) return { ...candidateOf(known), rank: RANK.specificError };
+  const recognisedRecord = knownRecord(records);
+  if (recognisedRecord !== undefined) return { ...candidateOf(recognisedRecord), rank: RANK.specificError };
   const errors = records.map(candidateOf).filter(({ rank }) => rank > RANK.none);
   return sortByScores(errors, (error) => [
     error.rank >= RANK.error,
-    !isOvercome(error, errors),
+    !wasOvercome(error, errors),
     error.rank === RANK.specificError && !isAboutRequest(error.record.text),
     error.rank,
   ])[0];
@@ -105,12 +111,15 @@ export const bestErrorMessage = (records: readonly LogRecord[]): string | undefi
  * says more than "retrying". Earlier errors do not count, because the run has got past them.
  */
 const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined => {
-  const useful = records.filter((record) => specificityOf(record) > 0).map(candidateOf);
-  const last = useful.at(-1);
+  const informative = records.filter((record) => specificityOf(record) !== 'vague').map(candidateOf);
+  const last = informative.at(-1);
   if (last === undefined) return records.at(-1);
-  const previous = useful.slice(0, -1).findLastIndex(({ template }) => template === last.template);
-  const attempt = useful
-    .filter(({ record }, at) => (previous === -1 ? last.record.atMs - record.atMs < PAUSE_MS : at > previous))
+  const previousIndex = informative.slice(0, -1).findLastIndex(({ template }) => template === last.template);
+  // The last attempt begins after the previous occurrence of its last message, or else shortly before that message.
+  const attempt = informative
+    .filter(({ record }, index) =>
+      previousIndex === -1 ? last.record.atMs - record.atMs < PAUSE_MS : index > previousIndex,
+    )
     .map(({ record }) => record);
   const error = bestError(attempt);
   return error !== undefined && error.rank >= RANK.warningWithReason ? error.record : last.record;
@@ -118,21 +127,30 @@ const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined 
 
 /** The record that explains why a run has exited. `isCompared` is described at `errorLine`. */
 const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared: boolean) => {
-  const last = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
-  const best = bestError(last);
+  const finalRecords = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
+  const best = bestError(finalRecords);
   if (best !== undefined && best.rank >= RANK.error) return best.record;
   // A server that fails to start may log many lines while it shuts down.
-  const ofRun = hasWorked(unit) ? [] : recordsOfFailure(unit, lines);
-  const earlier = bestError(ofRun.filter(({ text, invocation }) => invocation && levelOf(text) === ERROR));
-  if (earlier !== undefined && earlier.rank >= RANK.error) return earlier.record;
+  const runRecords = hasWorked(unit) ? [] : recordsOfFailure(unit, lines);
+  const earlierError = bestError(
+    runRecords.filter(({ text, invocation }) => invocation && levelOf(text) === ERROR),
+  );
+  if (earlierError !== undefined && earlierError.rank >= RANK.error) return earlierError.record;
   // A script ends at the command that has failed, however that command words its error.
-  if (unit.type === 'oneshot') return lastUsefulRecord(last);
-  return best?.record ?? (isCompared ? last.findLast(mayExplain) : undefined);
+  if (unit.type === 'oneshot') return lastUsefulRecord(finalRecords);
+  return best?.record ?? (isCompared ? finalRecords.findLast(mayExplain) : undefined);
 };
+
+/** systemd's `ExecMainCode` for a process that exited and was not killed. */
+const CLD_EXITED = 1;
 
 /** At a daemon-reload, systemd forgets the exit status of control processes, but the journal still has it. */
 const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
-  if (!exitedWithError(unit) || unit.failedCommand !== undefined || (unit.exitHow === 1 && unit.exitCode))
+  if (
+    !exitedWithError(unit) ||
+    unit.failedCommand !== undefined ||
+    (unit.exitHow === CLD_EXITED && unit.exitCode)
+  )
     return undefined;
   const run = failedRun(unit, lines);
   const [status] = lines
@@ -174,10 +192,12 @@ export const recordToShow = (
   unit: UnitFacts | undefined,
   lines: readonly LogLine[],
 ): LogRecord | undefined => {
-  const newest = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
-  const ofRun = lines.filter(({ from, invocation }) => from === 'unit' && (!newest || invocation === newest));
-  const exit = unit && gaveUp(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
-  return exit ?? lastUsefulRecord(recordsOf(ofRun));
+  const newestRun = lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
+  const runLines = lines.filter(
+    ({ from, invocation }) => from === 'unit' && (!newestRun || invocation === newestRun),
+  );
+  const exitRecord = unit && gaveUp(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
+  return exitRecord ?? lastUsefulRecord(recordsOf(runLines));
 };
 
 /** The message of `recordToShow` for a unit on a node, among the lines that the unit does not usually log. */

@@ -30,26 +30,29 @@ export const SILENCE = { pauses: 5, minMs: 10_000, maxMs: 180_000 };
 /** An episode is new if its rate is this many times that of the past. */
 const NEW_FACTOR = 5;
 /** Only episodes older than this show that bursts are usual. More recent ones may belong to the current fault. */
-const HABIT_MS = 900_000;
+const OLD_EPISODE_MS = 900_000;
 /** An episode that has lasted this long is the normal state. */
 export const PAST_MS = 86_400_000;
 
 export const countOf = (bins: readonly Bin[]): number => bins.reduce((sum, { count }) => sum + count, 0);
 
 /** How much of a span was read, ms. Only there does the absence of events mean anything. */
-const readMs = ({ fromMs, toMs }: Span, unread: readonly Span[]): number =>
+const observedMs = ({ fromMs, toMs }: Span, unread: readonly Span[]): number =>
   unread.reduce(
-    (left, gap) => left - Math.max(0, Math.min(toMs, gap.toMs) - Math.max(fromMs, gap.fromMs)),
+    (remainingMs, gap) => remainingMs - Math.max(0, Math.min(toMs, gap.toMs) - Math.max(fromMs, gap.fromMs)),
     toMs - fromMs,
   );
 
 /** The length of the pause after each bin but the last. */
 const pausesOf = (bins: readonly Bin[], unread: readonly Span[] = []): readonly number[] =>
-  bins.slice(1).map(({ fromMs }, at) => readMs({ fromMs: bins[at]?.toMs ?? fromMs, toMs: fromMs }, unread));
+  bins
+    .slice(1)
+    .map(({ fromMs }, index) => observedMs({ fromMs: bins[index]?.toMs ?? fromMs, toMs: fromMs }, unread));
 
-const mergeWithNext = (bins: Bin[], at: number): void => {
-  const [one, next] = bins.slice(at);
-  if (one && next) bins.splice(at, 2, { fromMs: one.fromMs, toMs: next.toMs, count: one.count + next.count });
+const mergeWithNext = (bins: Bin[], index: number): void => {
+  const [bin, next] = bins.slice(index);
+  if (bin && next)
+    bins.splice(index, 2, { fromMs: bin.fromMs, toMs: next.toMs, count: bin.count + next.count });
 };
 
 /**
@@ -67,11 +70,33 @@ export const addEvents = (bins: Bin[], atMs: number, count = 1): void => {
 
 /** The silence that ends an episode with these pauses. Bursts that keep coming count as one episode. */
 const silenceMsOf = (pauses: readonly number[]): number => {
-  const recent = pauses.slice(1 - EXACT_BINS).toSorted((one, other) => one - other);
-  const usualMs = Math.max(SILENCE.minMs, SILENCE.pauses * (recent[Math.floor(recent.length / 2)] ?? 0));
-  const breaks = pauses.filter((ms) => ms > usualMs).slice(1 - REPEATS.bins);
-  const isBursty = breaks.length === REPEATS.bins - 1 && Math.max(...breaks) < SILENCE.maxMs;
-  return Math.min(SILENCE.maxMs, isBursty ? 2 * Math.max(...breaks) : usualMs);
+  const recentPauses = pauses.slice(1 - EXACT_BINS).toSorted((one, other) => one - other);
+  const usualMs = Math.max(
+    SILENCE.minMs,
+    SILENCE.pauses * (recentPauses[Math.floor(recentPauses.length / 2)] ?? 0),
+  );
+  const longPauses = pauses.filter((ms) => ms > usualMs).slice(1 - REPEATS.bins);
+  const isBursty = longPauses.length === REPEATS.bins - 1 && Math.max(...longPauses) < SILENCE.maxMs;
+  return Math.min(SILENCE.maxMs, isBursty ? 2 * Math.max(...longPauses) : usualMs);
+};
+
+/** A small episode may be chance unless it has this many times as many events as the whole past. */
+const CHANCE_FACTOR = 3;
+
+/**
+ * Occasional events form clusters by chance, and some sources have regular bursts. `earlierEnds` holds the last bin of
+ * each earlier episode, and `earlierCount` is the number of all their events.
+ */
+const resemblesEarlierEpisodes = (
+  { fromMs, count }: Bin,
+  earlierEnds: readonly Bin[],
+  earlierCount: number,
+): boolean => {
+  const isChanceCluster =
+    earlierEnds.length > 1 && count < Math.min(REPEATS.orEvents, CHANCE_FACTOR * earlierCount);
+  const oldEnds = earlierEnds.filter((end) => fromMs - end.toMs > OLD_EPISODE_MS);
+  const isRegularBurst = oldEnds.length > 1 && count <= earlierCount;
+  return isChanceCluster || isRegularBurst;
 };
 
 /**
@@ -86,21 +111,21 @@ export const unusualEpisode = (
 ): Episode | undefined => {
   const pauses = pausesOf(bins, unread);
   const silenceMs = silenceMsOf(pauses);
-  const current = bins.slice(pauses.findLastIndex((ms) => ms > silenceMs) + 1);
-  const [fromMs, toMs, count] = [current[0]?.fromMs ?? 0, current.at(-1)?.toMs ?? 0, countOf(current)];
-  const isFrequent = count >= REPEATS.orEvents || (current.length >= REPEATS.bins && !needsMany);
+  const episodeBins = bins.slice(pauses.findLastIndex((ms) => ms > silenceMs) + 1);
+  const [fromMs, toMs, count] = [
+    episodeBins[0]?.fromMs ?? 0,
+    episodeBins.at(-1)?.toMs ?? 0,
+    countOf(episodeBins),
+  ];
+  const isFrequent = count >= REPEATS.orEvents || (episodeBins.length >= REPEATS.bins && !needsMany);
   if (!isFrequent || toMs - fromMs < REPEATS.forMs || nowMs - toMs > silenceMs) return undefined;
 
-  const perMs = (count - 1) / Math.max(1, readMs({ fromMs, toMs }, unread));
+  const eventsPerMs = (count - 1) / Math.max(1, observedMs({ fromMs, toMs }, unread));
   const earlierCount = countOf(bins) - count;
-  const earlierEnds = bins.filter((_, at) => (pauses[at] ?? 0) > silenceMs);
-  const oldEnds = earlierEnds.filter((end) => fromMs - end.toMs > HABIT_MS);
-  // Occasional events form clusters by chance, and some sources have regular bursts.
-  const isUsual =
-    (earlierEnds.length > 1 && count < Math.min(REPEATS.orEvents, 3 * earlierCount)) ||
-    (oldEnds.length > 1 && count <= earlierCount);
-  const countAtThisRate = perMs * readMs({ fromMs: knownSinceMs, toMs: fromMs }, unread);
+  const earlierEnds = bins.filter((_, index) => (pauses[index] ?? 0) > silenceMs);
+  const isUsual = resemblesEarlierEpisodes({ fromMs, toMs, count }, earlierEnds, earlierCount);
+  const countAtThisRate = eventsPerMs * observedMs({ fromMs: knownSinceMs, toMs: fromMs }, unread);
   const isNew = countAtThisRate >= NEW_FACTOR * (earlierCount + 1);
   if (isUsual || nowMs - fromMs >= PAST_MS || (!isNew && earlierCount > 0)) return undefined;
-  return { fromMs, toMs, count, perMinute: perMs * 60_000, silenceMs, isNew };
+  return { fromMs, toMs, count, perMinute: eventsPerMs * 60_000, silenceMs, isNew };
 };

@@ -48,7 +48,7 @@ const REQUEST =
 export const isAboutRequest = (text: string): boolean => REQUEST.test(text);
 
 /** A field, a tag such as `[error]`, `[core:crit]` or `[E]`, the prefix of glog or of etcd 3.4, `error:`, or a word in capitals. */
-const LEVEL_PLACES =
+const LEVEL_NOTATIONS =
   /\b(?:level(?:_?name)?|lvl|severity)"?[=:] ?"?(\w+)|[[<](?:\w*:)?([A-Za-z]+)[\]>]|^([EFWI])\d{4} |\d ([EW]) \| |^([A-Za-z]{4,8}): |(?<![\p{L}\d_/=-])(\p{Lu}{3,11})(?![\p{L}\d_=])/gu;
 /** The numbers are those of pino and bunyan. The translations are those of PostgreSQL and Java. */
 const LEVELS = [
@@ -60,7 +60,7 @@ const LEVELS = [
 
 /** The syslog priority of the level that a program has written into its line; undefined if there is none. */
 export const levelOf = (text: string): number | undefined =>
-  [...text.slice(0, hasFields(text) ? 2000 : 80).matchAll(LEVEL_PLACES)]
+  [...text.slice(0, hasFields(text) ? 2000 : 80).matchAll(LEVEL_NOTATIONS)]
     .map(([, ...names]) => LEVELS.find(([pattern]) => pattern.test(names.join('')))?.[1])
     .find(Boolean);
 

@@ -1,6 +1,7 @@
 /**
  * Finds the errors that a unit logs again and again. Error lines are grouped by their template, and each group is
- * compared with its own past (episodes.ts). Times are on the node's wall clock, ms. No I/O.
+ * compared with its own past (episodes.ts). Times are on the node's wall clock, ms. A template is a message without
+ * its numbers and ids. No I/O.
  */
 
 import type { ErrorPattern, RepeatingError } from '../model/log.ts';
@@ -17,12 +18,13 @@ import { recordsOf } from './records.ts';
 type Quote = { readonly line: LogLine; readonly template: string; readonly lastMs: number };
 
 /** The groups, keyed by the first words of their template, the least recently logged first. */
-type Series = Map<string, { readonly bins: Bin[]; readonly quote: Quote }>;
+type LineGroups = Map<string, { readonly bins: Bin[]; readonly quote: Quote }>;
 
 export type Tally = {
-  readonly series: Series;
+  /** The lines that are errors. */
+  readonly series: LineGroups;
   /** The lines that are not errors. */
-  readonly ordinary: Series;
+  readonly ordinary: LineGroups;
   /** Absent until the unit's past has been read. */
   readonly past?: Coverage;
 };
@@ -33,24 +35,25 @@ const PROTECTED_GROUPS = 16;
 /** Only the first words group lines, because the names of users and files make their ends differ. */
 const GROUP_WORDS = 8;
 /** A pseudo group of the first lines of all groups. It detects a stream of errors of which no two are alike. */
-const DISSIMILAR = '*';
+const DISSIMILAR_GROUP = '*';
 /** The group of all requests that have succeeded, which are never quoted. */
-const REQUESTS = '/';
+const REQUESTS_GROUP = '/';
 /** A line is steady after `bins` bins, and has stopped after `pauses` average pauses, but not before `minMs`. */
-const USUAL = { bins: 10, pauses: 10, minMs: 20_000 };
+const STEADY_LINE = { bins: 10, pauses: 10, minMs: 20_000 };
 
 /** Keeps the quoted line while its message recurs, so that the screen does not flicker, and replaces it afterwards. */
 const nextQuote = (quote: Quote | undefined, line: LogLine, template: string): Quote => {
-  const fresh = { line, template, lastMs: line.atMs };
-  if (quote === undefined || line.invocation !== quote.line.invocation) return fresh;
+  const newQuote = { line, template, lastMs: line.atMs };
+  if (quote === undefined || line.invocation !== quote.line.invocation) return newQuote;
   const silentMs = line.atMs - quote.lastMs;
-  if (template !== quote.template) return silentMs > SILENCE.minMs ? fresh : quote;
-  return silentMs > SILENCE.maxMs ? fresh : { ...fresh, line: quote.line };
+  if (template !== quote.template) return silentMs > SILENCE.minMs ? newQuote : quote;
+  return silentMs > SILENCE.maxMs ? newQuote : { ...newQuote, line: quote.line };
 };
 
-const addToGroup = (series: Series, group: string, line: LogLine, template: string): void => {
+const addToGroup = (series: LineGroups, group: string, line: LogLine, template: string): void => {
   const { bins = [], quote } = series.get(group) ?? {};
   addEvents(bins, line.atMs);
+  // Deleting the key first moves the group to the end of the map.
   series.delete(group);
   series.set(group, { bins, quote: nextQuote(quote, line, template) });
 };
@@ -62,9 +65,10 @@ const countRecord = (tally: Tally, line: LogLine): void => {
   if (line.from !== 'unit') return;
   const isFailure = reportsFailure(line);
   const series = isFailure ? tally.series : tally.ordinary;
-  const template = !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS : templateOf(messageOf(line.text));
+  const template =
+    !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS_GROUP : templateOf(messageOf(line.text));
   const group = groupOf(template);
-  if (isFailure && !series.has(group)) addToGroup(series, DISSIMILAR, line, template);
+  if (isFailure && !series.has(group)) addToGroup(series, DISSIMILAR_GROUP, line, template);
   addToGroup(series, group, line, template);
   if (series.size <= MAX_GROUPS) return;
   const totals = [...series].map(([name, { bins }]) => ({ name, total: countOf(bins) }));
@@ -90,9 +94,10 @@ export const mayRepeat = ({ series, ordinary }: Tally, nowMs: number, withOrdina
   );
 
 /** The unusual lines that repeat at `nowMs`, in the order in which they began. Empty until the past has been read. */
-const repeatingIn = (series: Series, past: Tally['past'], nowMs: number): readonly RepeatingError[] => {
+const repeatingIn = (series: LineGroups, past: Tally['past'], nowMs: number): readonly RepeatingError[] => {
   const episodes = [...series].flatMap(([group, { bins, quote }]) => {
-    const episode = past && group !== REQUESTS && unusualEpisode(bins, past, nowMs, group === DISSIMILAR);
+    const episode =
+      past && group !== REQUESTS_GROUP && unusualEpisode(bins, past, nowMs, group === DISSIMILAR_GROUP);
     return episode ? { ...episode, line: recordable(quote.line) } : [];
   });
   // An overdue error has ended if another one has begun since its last line. Otherwise it would hide that one.
@@ -101,7 +106,12 @@ const repeatingIn = (series: Series, past: Tally['past'], nowMs: number): readon
     .filter(({ toMs, silenceMs }) => toMs >= newestStartMs || nowMs - toMs <= silenceMs / 2)
     .toSorted((one, other) => one.fromMs - other.fromMs)
     .map(({ line: { unit, text, priority, invocation }, isNew, fromMs, perMinute }) => ({
-      ...{ unit, text, priority, invocation, isNew, sinceMs: fromMs },
+      unit,
+      text,
+      priority,
+      invocation,
+      isNew,
+      sinceMs: fromMs,
       // Rounding to one significant digit keeps the displayed rate stable.
       perMinute: Math.max(1, Number(perMinute.toPrecision(1))),
     }));
@@ -109,31 +119,33 @@ const repeatingIn = (series: Series, past: Tally['past'], nowMs: number): readon
 
 /** Whether a steady line, which was at least a quarter of the ordinary ones, has been missing since about `sinceMs`. */
 const hasUsualStopped = ({ ordinary }: Tally, sinceMs: number, nowMs: number): boolean => {
-  const all = [...ordinary.values()].map(({ bins }) => bins);
-  const steady = all.filter((bins) => bins.length >= USUAL.bins && countOf(bins) >= countOf(all.flat()) / 4);
-  return steady.some((bins) => {
+  const histograms = [...ordinary.values()].map(({ bins }) => bins);
+  const steadyHistograms = histograms.filter(
+    (bins) => bins.length >= STEADY_LINE.bins && countOf(bins) >= countOf(histograms.flat()) / 4,
+  );
+  return steadyHistograms.some((bins) => {
     const [firstMs, lastMs] = [bins[0]?.fromMs ?? 0, bins.at(-1)?.toMs ?? 0];
-    const silenceMs = Math.max(USUAL.minMs, (USUAL.pauses * (lastMs - firstMs)) / countOf(bins));
+    const silenceMs = Math.max(STEADY_LINE.minMs, (STEADY_LINE.pauses * (lastMs - firstMs)) / countOf(bins));
     return Math.abs(sinceMs - lastMs) < silenceMs / 2 && nowMs - lastMs > silenceMs;
   });
 };
 
 /** The errors that repeat at `nowMs`. With `withOrdinary`, the other new lines that repeat come before them. */
 export const repeatingErrors = (tally: Tally, nowMs: number, withOrdinary = false): RepeatingError[] => {
-  const others = repeatingIn(tally.ordinary, tally.past, nowMs).filter(({ isNew }) => isNew);
+  const newOrdinaryLines = repeatingIn(tally.ordinary, tally.past, nowMs).filter(({ isNew }) => isNew);
   // A new release may only have changed the wording of its usual lines.
-  const isReworded = others.some(({ text }) => levelOf(text) !== WARNING);
+  const isReworded = newOrdinaryLines.some(({ text }) => levelOf(text) !== WARNING);
   const errors = repeatingIn(tally.series, tally.past, nowMs).map((error) => {
     return { ...error, hasReplacedUsual: !isReworded && hasUsualStopped(tally, error.sinceMs, nowMs) };
   });
-  const clues = others.map((line) => ({ ...line, isNew: false, isOrdinary: true }));
+  const clues = newOrdinaryLines.map((line) => ({ ...line, isNew: false, isOrdinary: true }));
   return withOrdinary ? [...clues, ...errors] : errors;
 };
 
 /** The groups of errors, the most recently logged last. */
 export const errorPatterns = ({ series }: Tally): readonly ErrorPattern[] =>
   [...series].flatMap(([group, { bins, quote }]) => {
-    if (group === DISSIMILAR) return [];
+    if (group === DISSIMILAR_GROUP) return [];
     const { unit, text } = recordable(quote.line);
     return {
       unit,

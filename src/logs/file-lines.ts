@@ -13,32 +13,39 @@ export type LineOrigin = Readonly<{ path: string; unit: UnitName; writtenMs: num
 const TIME =
   /\[?(\d{4}[-/]\d\d[-/]\d\d|\d\d?[-/ ][A-Z][a-z]{2}[-/ ]\d{4}|(?:[A-Z][a-z]{2} ){1,2} ?\d\d?)[T :](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?( \d{4}(?=\]))?(?: ?(Z|UTC|[+-]\d\d:?\d\d)\b| [A-Z]{2,3}T\b)?\]?/u;
 const EPOCH = /(?:^|"(?:time|ts|timestamp)": ?)(1\d{9})\.?(\d{3})?/u;
+/** The offsets of all time zones are multiples of this. */
 const QUARTER_HOUR_MS = 900_000;
+const ZONE_TOLERANCE_MS = 2000;
+const MAX_MESSAGE_CHARS = 2000;
 
 /** The time in a line, ms; NaN if it has none. */
 const timeIn = (text: string, { writtenMs, zone }: LineOrigin): number => {
-  const [, date, time, fraction = 0, year, ownZone = zone] = TIME.exec(text.slice(0, 200)) ?? [];
+  const [, date, time, fraction = 0, year, lineZone = zone] = TIME.exec(text.slice(0, 200)) ?? [];
   const [, seconds, ms = 0] = EPOCH.exec(text) ?? [];
   if (date === undefined) return Number(seconds) * 1000 + Number(ms);
   const day = /\d{4}/u.test(date) ? date : `${date} ${year ?? new Date(writtenMs).getUTCFullYear()}`;
-  return Date.parse(`${day} ${time} ${ownZone}`) + Math.floor(Number(`0.${fraction}`) * 1000);
+  return Date.parse(`${day} ${time} ${lineZone}`) + Math.floor(Number(`0.${fraction}`) * 1000);
 };
 
 /** The entries of these lines, oldest first. `isEnd` means that the last line is the last one of the file. */
 export const fileEntries = (file: LineOrigin, texts: readonly string[], isEnd = true): LogEntry[] => {
   const times = texts.map((text) => timeIn(text, file));
-  const lastDated = times.findLastIndex(Number.isFinite);
+  const lastDatedIndex = times.findLastIndex(Number.isFinite);
   // A program may log in another zone than the node's without saying so. The time of the last write reveals that.
-  const behindMs = file.writtenMs - (times[lastDated] ?? 0);
-  const zoneMs = Math.round(behindMs / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
-  const shiftMs = isEnd && Math.abs(behindMs - zoneMs) < 2000 ? zoneMs : 0;
+  const offsetMs = file.writtenMs - (times[lastDatedIndex] ?? 0);
+  const zoneMs = Math.round(offsetMs / QUARTER_HOUR_MS) * QUARTER_HOUR_MS;
+  const shiftMs = isEnd && Math.abs(offsetMs - zoneMs) < ZONE_TOLERANCE_MS ? zoneMs : 0;
   let datedMs = times.find(Number.isFinite) ?? 0;
-  return texts.flatMap((raw, at): LogEntry | [] => {
-    datedMs = times[at] || datedMs;
-    const atMs = Math.floor(Math.min(file.writtenMs, at > lastDated ? Infinity : datedMs + shiftMs));
-    const plain = raw.replace(/\x1b\[[0-9;]*[mK]/gu, '');
+  return texts.flatMap((raw, index): LogEntry | [] => {
+    // An undated line gets the time of the line before it, or that of the last write if no dated line follows.
+    datedMs = times[index] || datedMs;
+    const atMs = Math.floor(Math.min(file.writtenMs, index > lastDatedIndex ? Infinity : datedMs + shiftMs));
+    const withoutColours = raw.replace(/\x1b\[[0-9;]*[mK]/gu, '');
     // The views show the time in a column of its own.
-    const text = sanitiseMessage(plain.search(TIME) === 0 ? plain.replace(TIME, '') : plain, 2000);
+    const text = sanitiseMessage(
+      withoutColours.search(TIME) === 0 ? withoutColours.replace(TIME, '') : withoutColours,
+      MAX_MESSAGE_CHARS,
+    );
     const line = { unit: file.unit, atMs, priority: levelOf(text) ?? INFO, text, file: file.path };
     const isBinary = /[\x00-\x06\x0e-\x1a]/u.test(raw);
     return text === '' || isBinary ? [] : { atUs: atMs * 1000, line: { ...line, from: 'unit' } };
@@ -56,15 +63,15 @@ const PRIVATE = /^(?:0|10|127|192\.168|172\.(?:1[6-9]|2\d|3[01]))\.|^f/iu;
 
 /** Shortens the line, and masks query strings, SQL literals and client addresses. Server and private addresses stay. */
 export const recordable = (line: LogLine): LogLine => {
-  const masked = (all: string, client?: string, server?: string, address = ''): string =>
-    client === undefined && (server || PRIVATE.test(address)) ? all : `${client ?? ''}<address>`;
+  const maskAddress = (match: string, client?: string, server?: string, address = ''): string =>
+    client === undefined && (server || PRIVATE.test(address)) ? match : `${client ?? ''}<address>`;
   return {
     ...line,
     text: sanitiseLine(
       line.text
         .replace(QUERY, '***')
         .replace(LITERAL, (literal) => (STATEMENT.test(line.text) ? '***' : literal))
-        .replace(ADDRESS, masked),
+        .replace(ADDRESS, maskAddress),
       TEXT_CHARS,
     ),
   };

@@ -14,7 +14,7 @@ type LogFilter = {
   readonly isOnly: boolean;
 };
 
-const SYNTAX = /[\\^$.*+?()[\]{}|]/u;
+const REGEX_SYNTAX = /[\\^$.*+?()[\]{}|]/u;
 
 /** A search that `parseSearch` has read. `pattern` is the text before the exclusions. */
 type Search = {
@@ -38,23 +38,26 @@ const isValidPattern = (pattern: string): boolean => {
  */
 const compile = (pattern: string): RE2JS => {
   const literal = RE2JS.quote(pattern);
-  const isBoth = literal !== pattern && isValidPattern(pattern);
-  return RE2JS.compile(isBoth ? `${literal}|${pattern}` : literal, RE2JS.CASE_INSENSITIVE);
+  const isAlsoRegex = literal !== pattern && isValidPattern(pattern);
+  return RE2JS.compile(isAlsoRegex ? `${literal}|${pattern}` : literal, RE2JS.CASE_INSENSITIVE);
 };
 
-let lastSearch: readonly [text: string, search: Search] | undefined;
+let lastSearch: { readonly text: string; readonly search: Search } | undefined;
 
 /**
  * Reads `PATTERN !EXCLUDED !EXCLUDED`, where each part is optional. A part is a regular expression that ignores case,
  * or a literal text if it is not valid as one, as while it is being typed.
  */
 export const parseSearch = (text: string): Search => {
-  if (lastSearch?.[0] === text) return lastSearch[1];
+  if (lastSearch?.text === text) return lastSearch.search;
   const [pattern = '', ...excluded] = text.split(/(?:^| )!(?!=)/u);
   const finder = pattern === '' ? undefined : compile(pattern);
-  const isRegex = SYNTAX.test(pattern) && isValidPattern(pattern);
-  lastSearch = [text, { pattern, isRegex, finder, excluders: excluded.filter(Boolean).map(compile) }];
-  return lastSearch[1];
+  const isRegex = REGEX_SYNTAX.test(pattern) && isValidPattern(pattern);
+  lastSearch = {
+    text,
+    search: { pattern, isRegex, finder, excluders: excluded.filter(Boolean).map(compile) },
+  };
+  return lastSearch.search;
 };
 
 /** The positions of the search's matches in `line`, as [start, end). */
@@ -64,15 +67,15 @@ export const placesOf = (line: string, search: string): readonly (readonly [numb
   );
 
 /** RE2JS is slow, and the rows are filtered again with each new batch. */
-const knownMatches = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
+const matchCache = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
 
 /** A line in JSON matches both as it was written and as it is shown. */
 const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
   if (regex === undefined || row.kind !== 'line') return false;
-  const known = knownMatches.get(regex) ?? new WeakMap<LogRow, boolean>();
+  const cache = matchCache.get(regex) ?? new WeakMap<LogRow, boolean>();
   const isMatch =
-    known.get(row) ?? [...new Set([row.line.text, readableText(row.line)])].some((text) => regex.test(text));
-  knownMatches.set(regex, known.set(row, isMatch));
+    cache.get(row) ?? [...new Set([row.line.text, readableText(row.line)])].some((text) => regex.test(text));
+  matchCache.set(regex, cache.set(row, isMatch));
   return isMatch;
 };
 
@@ -87,22 +90,22 @@ const filterCache = new WeakMap<readonly LogRow[], Map<string, readonly LogRow[]
 /** The rows that pass the filter, cached per list of rows and filter. */
 export const filterRows = (rows: readonly LogRow[], logFilter: LogFilter): readonly LogRow[] => {
   if (logFilter.search === '' && logFilter.priority >= EVERY_PRIORITY) return rows;
-  const known = filterCache.get(rows) ?? new Map<string, readonly LogRow[]>();
-  filterCache.set(rows, known);
+  const cache = filterCache.get(rows) ?? new Map<string, readonly LogRow[]>();
+  filterCache.set(rows, cache);
   const key = `${logFilter.priority} ${logFilter.isOnly} ${logFilter.search}`;
-  const visible = known.get(key) ?? rows.filter((row) => isVisible(row, logFilter));
-  known.set(key, visible);
-  return visible;
+  const visibleRows = cache.get(key) ?? rows.filter((row) => isVisible(row, logFilter));
+  cache.set(key, visibleRows);
+  return visibleRows;
 };
 
-/** The index of the nearest row that matches the search, from `from` in steps of `by`; undefined without a match. */
+/** The index of the nearest row that matches the search, from `from` in steps of `step`; undefined without a match. */
 export const findRow = (
   rows: readonly LogRow[],
   text: string,
   from: number,
-  by: 1 | -1,
+  step: 1 | -1,
 ): number | undefined => {
-  for (let index = from; index >= 0 && index < rows.length; index += by) {
+  for (let index = from; index >= 0 && index < rows.length; index += step) {
     const row = rows[index];
     if (row !== undefined && matches(parseSearch(text).finder, row)) return index;
   }

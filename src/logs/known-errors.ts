@@ -28,8 +28,8 @@ type ErrorPattern = Pick<Obstacle, 'why'> & {
   /** A second pattern that the line must match. */
   readonly about?: RegExp;
   /** Takes the place of `first` if the line names a file. */
-  readonly onFile?: (path: string, line?: string) => HarmlessStep;
-  /** Restricts the files to which `onFile` applies. */
+  readonly remedyForFile?: (path: string, line?: string) => HarmlessStep;
+  /** Restricts the files to which `remedyForFile` applies. */
   readonly file?: RegExp;
   /** The error is a shortage on the node, and not a fault in the unit's files. */
   readonly isOfNode?: true;
@@ -70,7 +70,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
   },
   {
     // An exhausted inotify watch limit gives ENOSPC like a full disk, and an exhausted instance limit gives EMFILE.
-    // `about` excludes a watcher that fails to write to a full disk, and paths that merely contain "watch".
+    // The second pattern excludes a watcher that fails to write to a full disk, and paths that contain "watch".
     pattern: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
     about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
     why: 'it has reached the inotify limit',
@@ -137,13 +137,13 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /permission denied|EACCES/iu,
     why: 'it has no permission for a file that it needs',
     first: 'correct owner and mode of its files',
-    onFile: (path) => `check its access to ${path}`,
+    remedyForFile: (path) => `check its access to ${path}`,
   },
   {
     pattern: /no such file or directory|ENOENT/iu,
     why: 'a file that it needs is missing',
     first: 'restore the missing file',
-    onFile: (path) => `restore ${path}`,
+    remedyForFile: (path) => `restore ${path}`,
   },
   {
     // The pattern matches a line number, or else the usual phrases.
@@ -154,7 +154,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     file: CONFIGURATION,
     why: 'its configuration has an error',
     first: 'correct its configuration',
-    onFile: (path, line) => `correct ${line === undefined ? '' : `line ${line} of `}${path}`,
+    remedyForFile: (path, line) => `correct ${line === undefined ? '' : `line ${line} of `}${path}`,
   },
 ];
 
@@ -165,11 +165,11 @@ const LINE = /\bline:? (\d{1,6})/iu;
 const PROGRAM = /\/s?bin\//u;
 
 /** The first step for a known error, with the file that its line names. */
-const firstFor = ({ first, onFile, file }: ErrorPattern, text: string): string => {
-  const files = [...text.matchAll(FILE)].filter(([all]) => file?.test(all) ?? true);
+const remedyFor = ({ first, remedyForFile, file }: ErrorPattern, text: string): string => {
+  const files = [...text.matchAll(FILE)].filter(([match]) => file?.test(match) ?? true);
   const [, path, line = LINE.exec(text)?.[1]] =
-    files.find(([all]) => !PROGRAM.test(all)) ?? files.at(-1) ?? [];
-  return path === undefined ? first : (onFile?.(path.replace(/\.$/u, ''), line) ?? first);
+    files.find(([match]) => !PROGRAM.test(match)) ?? files.at(-1) ?? [];
+  return path === undefined ? first : (remedyForFile?.(path.replace(/\.$/u, ''), line) ?? first);
 };
 
 /** Matches errors that the program tolerates: "no such file or directory, using defaults". */
@@ -188,13 +188,13 @@ const patternIn = (record: LogRecord): ErrorPattern | undefined => {
   const message = messageOf(text);
   const masked = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
   const context = source === undefined ? text : `${source} ${text}`;
+  const matchesOutsideClientText = (pattern: RegExp): boolean =>
+    [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
+      ({ index }) => masked[index] !== '\0',
+    );
   return ERROR_PATTERNS.find(
     ({ pattern, about, isFrom }) =>
-      (isFrom?.(record) ?? true) &&
-      [...message.matchAll(new RegExp(pattern, `g${pattern.flags}`))].some(
-        ({ index }) => masked[index] !== '\0',
-      ) &&
-      (about?.test(context) ?? true),
+      (isFrom?.(record) ?? true) && matchesOutsideClientText(pattern) && (about?.test(context) ?? true),
   );
 };
 
@@ -203,7 +203,7 @@ const CONSEQUENCE =
   /\b(?:abort|bind|clos|exit|initiali[sz]|listen|load|open|quit|set-?up|shut|socket|start|stop|terminat|test failed|found in config|config(?:uration)? file)|^(?:npm|make)\b/iu;
 
 /** Whether the text is an error with a reason of its own. */
-const isOwnError = (text: string): boolean =>
+const isIndependentError = (text: string): boolean =>
   isErrorText(text) && !CONSEQUENCE.test(text) && !isTolerated(text);
 
 /**
@@ -214,12 +214,14 @@ const findPattern = (
   records: readonly LogRecord[],
 ): { readonly match: ErrorPattern; readonly record: LogRecord } | undefined => {
   const matches = records.map(patternIn);
-  const last = matches.findLastIndex((match) => match !== undefined);
-  const match = matches[last];
+  const lastIndex = matches.findLastIndex((match) => match !== undefined);
+  const match = matches[lastIndex];
   if (match === undefined) return undefined;
-  if (!match.isFinal && records.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
-  const matching = records.filter((_, at) => matches[at] === match);
-  const record = matching.find(({ text }) => firstFor(match, text) !== match.first) ?? matching[0];
+  if (!match.isFinal && records.slice(lastIndex + 1).some(({ text }) => isIndependentError(text)))
+    return undefined;
+  const matchingRecords = records.filter((_, index) => matches[index] === match);
+  const record =
+    matchingRecords.find(({ text }) => remedyFor(match, text) !== match.first) ?? matchingRecords[0];
   return record && { match, record };
 };
 
@@ -249,16 +251,16 @@ export const knownError = (
   const { match, record } = findPattern(records) ?? {};
   if (match === undefined || record === undefined) return undefined;
   const { why, ask } = match;
-  const first = firstFor(match, record.text);
-  return (first === match.first || hadClients) && record.from === 'unit' && !match.isFinal
-    ? { maybe: `${why}: ${first}`, ask }
-    : { why, first, ask };
+  const remedy = remedyFor(match, record.text);
+  const namesFile = remedy !== match.first;
+  const isGuess = (!namesFile || hadClients) && record.from === 'unit' && !match.isFinal;
+  return isGuess ? { maybe: `${why}: ${remedy}`, ask } : { why, first: remedy, ask };
 };
 
 /** systemd's own exit codes: it could not run the program at all (systemd.exec(5)). */
-const SETUP_EXITS: readonly [from: number, to: number] = [200, 243];
+const SETUP_EXITS = { min: 200, max: 243 };
 
-const SETUP: Readonly<Record<number, Obstacle>> = {
+const SETUP_OBSTACLES: Readonly<Record<number, Obstacle>> = {
   200: { why: 'its working directory cannot be entered', first: 'create its WorkingDirectory=' },
   209: { why: 'its log file cannot be opened', first: 'correct its StandardOutput=' },
   216: { why: 'its group does not exist there', first: 'create its group, or correct Group=' },
@@ -277,18 +279,18 @@ const SPAWNING = /^(?:\S+: )?Failed at step (\w+) spawning (\/\S+): /u;
 export const setupError = (exitCode: number, lines: readonly LogLine[]): Obstacle | undefined => {
   // systemd keeps no exit code for the first process of a service that forks.
   const isExec = exitCode === EXIT_EXEC || SPAWNING.exec(lines.at(-1)?.text ?? '')?.[1] === 'EXEC';
-  if (!isExec && (exitCode < SETUP_EXITS[0] || exitCode > SETUP_EXITS[1])) return undefined;
+  if (!isExec && (exitCode < SETUP_EXITS.min || exitCode > SETUP_EXITS.max)) return undefined;
   const [program] = lines.flatMap(({ text }) => SPAWNING.exec(text)?.[2] ?? []);
   // If a sandbox setting names the missing program, systemd fails before the EXEC step.
-  const isMissed = lines.some(
+  const isProgramMissing = lines.some(
     ({ text }) => !SPAWNING.test(text) && text.includes(`${program}: No such file`),
   );
-  if (isExec || isMissed) {
+  if (isExec || isProgramMissing) {
     const why = 'its program is missing, or cannot be executed';
     return { why, first: `restore its program ${program ?? '(ExecStart=)'}` };
   }
   return (
-    SETUP[exitCode] ?? {
+    SETUP_OBSTACLES[exitCode] ?? {
       why: `systemd cannot run it, exit ${exitCode}`,
       first: 'correct its unit file (systemctl status)',
     }

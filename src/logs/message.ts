@@ -36,15 +36,15 @@ const PREFIXES = [
 ];
 
 /** systemd's prefix of a message about a program that it could not run. */
-const BEFORE_PROGRAM = /^\S+\.service: (?:Failed at step EXEC spawning )?/u;
+const SYSTEMD_PREFIX = /^\S+\.service: (?:Failed at step EXEC spawning )?/u;
 
 /** The text after the time, level, process, logger and request context; empty if the line has nothing else. */
 export const withoutPrefix = (text: string): string => {
-  let rest = text.replace(BEFORE_PROGRAM, '');
+  let remainder = text.replace(SYSTEMD_PREFIX, '');
   for (;;) {
-    const prefix = PREFIXES[0]?.exec(rest) ?? PREFIXES[1]?.exec(rest);
-    if (!prefix) return rest;
-    rest = rest.slice(prefix[0].length);
+    const prefix = PREFIXES[0]?.exec(remainder) ?? PREFIXES[1]?.exec(remainder);
+    if (!prefix) return remainder;
+    remainder = remainder.slice(prefix[0].length);
   }
 };
 
@@ -65,15 +65,15 @@ const FIELDS = {
 };
 
 const fieldOf = (text: string, name: keyof typeof FIELDS): string | undefined => {
-  const [, quoted, word] = (hasFields(text) && FIELDS[name].exec(text)) || [];
-  return quoted?.replaceAll(/\\(["\\nt])/gu, (_, char) => ('nt'.includes(char) ? ' ' : char)) ?? word;
+  const [, quoted, unquoted] = (hasFields(text) && FIELDS[name].exec(text)) || [];
+  return quoted?.replaceAll(/\\(["\\nt])/gu, (_, char) => ('nt'.includes(char) ? ' ' : char)) ?? unquoted;
 };
 
 /** Whether a structured line has an error beside its message. */
 export const hasErrorField = (text: string): boolean => fieldOf(text, 'error') !== undefined;
 
 /** The message and the error of a structured line, and the address if the error lacks it; empty for other lines. */
-const fieldsIn = (text: string): string => {
+const structuredMessage = (text: string): string => {
   const error = fieldOf(text, 'error');
   const message = [fieldOf(text, 'message'), error].filter(Boolean).join(': ');
   const [address] = (error && /[\w.-]{1,100}:\d{1,5}\b/u.exec(fieldOf(text, 'peer') ?? '')) || [];
@@ -86,4 +86,4 @@ const NOISE =
 
 /** The message of a line or a record. Of a structured line, that is its message and its error. Never empty. */
 export const messageOf = (text: string): string =>
-  (fieldsIn(text) || withoutPrefix(text)).replace(NOISE, '').trim() || text;
+  (structuredMessage(text) || withoutPrefix(text)).replace(NOISE, '').trim() || text;

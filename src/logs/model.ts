@@ -42,7 +42,7 @@ export type LogMark =
   | { readonly kind: 'gap' }
   | { readonly kind: 'shed'; readonly count: number };
 
-type Placed = {
+type RowPosition = {
   /** Identifies the row for the lifetime of its buffer; later rows of one node have greater numbers. */
   readonly seq: number;
   /** The sort key among all rows, µs since the epoch. */
@@ -51,8 +51,8 @@ type Placed = {
 };
 
 export type LogRow =
-  | (Placed & { readonly kind: 'line'; readonly line: LogLine })
-  | (Placed & { readonly kind: 'mark'; readonly mark: LogMark });
+  | (RowPosition & { readonly kind: 'line'; readonly line: LogLine })
+  | (RowPosition & { readonly kind: 'mark'; readonly mark: LogMark });
 
 /** A node's clock from a systemd snapshot: its monotonic time at a moment of our clock, both in ms. */
 export type NodeClock = {
@@ -142,7 +142,10 @@ export type UnitRecord = EntryTime & {
     | { readonly kind: 'failed'; readonly result: string };
 };
 
-/** An event that is read from the journal instead of judged. `to` only says whether it was for better or worse. */
+/**
+ * An event that is read from the journal, and not derived from a change of verdict. `to` only says whether it was for
+ * better or worse.
+ */
 export type JournalEvent = ClusterEvent & {
   readonly isFromJournal: true;
   readonly change: UnitRecord['change']['kind'];

@@ -1,4 +1,7 @@
-/** Separates new log lines from those that a unit also logged while healthy, here or on a peer. Pure. */
+/**
+ * Separates new log lines from those that a unit also logged while healthy, here or on a peer. The latter are called
+ * its usual lines. A run is one invocation of the unit by systemd. Pure.
+ */
 
 import { LOG_LINES_KEPT, withBacklog } from '../facts/pushed-events.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
@@ -43,10 +46,10 @@ const EARLY_MS = 5000;
 
 /** Until when a run was healthy, by the node's clock. */
 const healthyUntilMs = (run: readonly LogLine[]): number => {
-  const bySystemd = run.filter(({ from }) => from === 'systemd');
-  const failure = bySystemd.find(({ priority }) => priority <= WARNING);
+  const systemdLines = run.filter(({ from }) => from === 'systemd');
+  const failure = systemdLines.find(({ priority }) => priority <= WARNING);
   if (failure !== undefined) return failure.atMs - LEAD_UP_MS;
-  return (bySystemd.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
+  return (systemdLines.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
 };
 
 /** A line with its age, which is infinite for a line of an earlier boot. */
@@ -54,12 +57,12 @@ export type AgedLine = { readonly line: LogLine; readonly agoMs: number };
 
 /** Merges lines of files into a unit's journal, each with the run of its time. `nowMs` is on the node's wall clock. */
 export const withFileLines = (log: readonly AgedLine[], lines: readonly LogLine[], nowMs: number) => {
-  const aged = lines.map((line): AgedLine => {
+  const fileLines = lines.map((line): AgedLine => {
     // The time in a file may be rounded down to a second.
-    const before = log.findLast((one) => one.line.invocation && one.line.atMs < line.atMs + 1000);
-    return { line: { ...line, invocation: before?.line.invocation }, agoMs: nowMs - line.atMs };
+    const precedingEntry = log.findLast((one) => one.line.invocation && one.line.atMs < line.atMs + 1000);
+    return { line: { ...line, invocation: precedingEntry?.line.invocation }, agoMs: nowMs - line.atMs };
   });
-  return lines.length === 0 ? log : [...log, ...aged].toSorted((a, b) => a.line.atMs - b.line.atMs);
+  return lines.length === 0 ? log : [...log, ...fileLines].toSorted((a, b) => a.line.atMs - b.line.atMs);
 };
 
 /** `agoMs`: how long ago the fault began; undefined if that is not known. `run`: the newest InvocationID. */
@@ -74,35 +77,39 @@ export const sampleOf = (
     log.map(({ line }) => line),
     ({ invocation }) => invocation,
   );
-  const untilMs = new Map([...runs].map(([run, lines]) => [run, healthyUntilMs(lines)]));
-  const isBefore = ({ line, agoMs }: AgedLine): boolean =>
-    onset === undefined ||
-    (onset.agoMs === undefined
-      ? line.invocation !== undefined && line.invocation !== onset.run
-      : agoMs > onset.agoMs + EARLY_MS);
-  const healthy = log
-    .filter((one) => isBefore(one) && one.line.atMs < (untilMs.get(one.line.invocation) ?? 0))
+  const healthyUntilByRun = new Map([...runs].map(([run, lines]) => [run, healthyUntilMs(lines)]));
+  const isBeforeFault = ({ line, agoMs }: AgedLine): boolean => {
+    if (onset === undefined) return true;
+    if (onset.agoMs !== undefined) return agoMs > onset.agoMs + EARLY_MS;
+    return line.invocation !== undefined && line.invocation !== onset.run;
+  };
+  const healthyLines = log
+    .filter((one) => isBeforeFault(one) && one.line.atMs < (healthyUntilByRun.get(one.line.invocation) ?? 0))
     .map(({ line }) => line);
-  const usual = new Set(recordsOf(healthy.filter(({ from }) => from === 'unit')).map(hashOf));
+  const usual = new Set(recordsOf(healthyLines.filter(({ from }) => from === 'unit')).map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
-  const recent = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + EARLY_MS);
-  const others = createEchoFilter()(recent.map(({ line }) => line));
+  const recentEntries = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + EARLY_MS);
+  const withoutOurRequests = createEchoFilter()(recentEntries.map(({ line }) => line));
   const lines = filterRecords(
-    withShortTraces(others),
+    withShortTraces(withoutOurRequests),
     (record) => record.from === 'systemd' || (mayExplain(record) && isNew(record, usual)),
   );
-  return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
+  return { ...(healthyLines.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
 };
 
 /** A run that fails sooner has not got through its start. */
-const AT_ONCE_MS = 10_000;
+const STARTUP_MS = 10_000;
 
 /** The age of the oldest line of a run that did not fail at once, ms; undefined if there is none. */
-export const workedAgoMs = (log: readonly AgedLine[]): number | undefined =>
-  [...Map.groupBy(log, ({ line }) => line.invocation)].find(([id, run]) => {
+export const workedAgoMs = (log: readonly AgedLine[]): number | undefined => {
+  for (const [invocation, run] of Map.groupBy(log, ({ line }) => line.invocation)) {
+    const [first] = run;
+    if (invocation === undefined || first === undefined) continue;
     const failure = run.find(({ line }) => line.from === 'systemd' && line.priority <= WARNING);
-    return id !== undefined && (failure?.line.atMs ?? Infinity) - (run[0]?.line.atMs ?? 0) >= AT_ONCE_MS;
-  })?.[1][0]?.agoMs;
+    if ((failure?.line.atMs ?? Infinity) - first.line.atMs >= STARTUP_MS) return first.agoMs;
+  }
+  return undefined;
+};
 
 export type LogFacts = Pick<ClusterFacts, 'pushed' | 'logSamples'>;
 
@@ -110,9 +117,9 @@ export const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSa
   facts.logSamples.get(node)?.find((sample) => sample.unit === unit);
 
 /** The hashes of the unit's usual lines, from all nodes; undefined if none has seen the unit healthy. */
-const usualOf = (facts: LogFacts, unit: UnitName): ReadonlySet<string> | undefined => {
-  const known = [...facts.logSamples.keys()].map((node) => sampleOn(facts, node, unit)?.usual);
-  return known.some(Boolean) ? new Set(known.flatMap((usual) => usual ?? [])) : undefined;
+const usualHashesOf = (facts: LogFacts, unit: UnitName): ReadonlySet<string> | undefined => {
+  const hashesPerNode = [...facts.logSamples.keys()].map((node) => sampleOn(facts, node, unit)?.usual);
+  return hashesPerNode.some(Boolean) ? new Set(hashesPerNode.flatMap((usual) => usual ?? [])) : undefined;
 };
 
 /** `isCompared` is true if the unit's usual lines are known, and have been removed. */
@@ -128,22 +135,26 @@ const STARTED_MS = 2000;
 
 /** Removes the lines that the unit has also logged during a healthy start, because they explain no failure. */
 const withoutStartLines = (lines: readonly LogLine[]): readonly LogLine[] => {
-  const atStart = [...Map.groupBy(lines, ({ invocation }) => invocation).values()].flatMap((run) => {
-    const at = run.findIndex(({ from, text }) => from === 'systemd' && text.startsWith('Started '));
+  const startupLines = [...Map.groupBy(lines, ({ invocation }) => invocation).values()].flatMap((run) => {
+    const startedIndex = run.findIndex(({ from, text }) => from === 'systemd' && text.startsWith('Started '));
     const failure = run.find(({ from, priority }) => from === 'systemd' && priority <= WARNING);
-    return at >= 0 && (failure?.atMs ?? Infinity) - (run[at]?.atMs ?? 0) > STARTED_MS ? run.slice(0, at) : [];
+    return startedIndex >= 0 && (failure?.atMs ?? Infinity) - (run[startedIndex]?.atMs ?? 0) > STARTED_MS
+      ? run.slice(0, startedIndex)
+      : [];
   });
-  return atStart.length === 0 ? lines : withoutUsual(lines, new Set(recordsOf(atStart).map(hashOf))).lines;
+  return startupLines.length === 0
+    ? lines
+    : withoutUsual(lines, new Set(recordsOf(startupLines).map(hashOf))).lines;
 };
 
 /** The newest lines of a unit without the usual ones, from the feed and from the unit's sample. */
 export const newLinesOn = (facts: LogFacts, node: NodeName, unit: UnitName): NewLines => {
-  const pushed = facts.pushed.get(node)?.logs.get(unit) ?? [];
-  const sampled = sampleOn(facts, node, unit)?.lines ?? [];
-  const ofFiles = sampled.filter(({ file }) => file);
-  const all = [...new Set([...withBacklog(pushed, sampled), ...ofFiles])];
-  if (ofFiles.length > 0) all.sort((one, other) => one.atMs - other.atMs);
-  return withoutUsual(createEchoFilter()(withoutStartLines(all)), usualOf(facts, unit));
+  const streamedLines = facts.pushed.get(node)?.logs.get(unit) ?? [];
+  const sampledLines = sampleOn(facts, node, unit)?.lines ?? [];
+  const fileLines = sampledLines.filter(({ file }) => file);
+  const mergedLines = [...new Set([...withBacklog(streamedLines, sampledLines), ...fileLines])];
+  if (fileLines.length > 0) mergedLines.sort((one, other) => one.atMs - other.atMs);
+  return withoutUsual(createEchoFilter()(withoutStartLines(mergedLines)), usualHashesOf(facts, unit));
 };
 
 /**
@@ -158,8 +169,9 @@ export const newRecordsAt = (
 ): readonly LogRecord[] => {
   const sample = sampleOn(facts, node, unit);
   if (sample === undefined || sample.atMs < sinceMs) return [];
-  const { lines, isCompared } = withoutUsual(sample.lines, usualOf(facts, unit));
-  const own = recordsOf(lines).filter(({ from }) => from === 'unit');
-  const isOneError = new Set(own.map(hashOf)).size === 1 && own.every((line) => severityOf(line) <= ERROR);
-  return isCompared || isOneError ? own : [];
+  const { lines, isCompared } = withoutUsual(sample.lines, usualHashesOf(facts, unit));
+  const unitRecords = recordsOf(lines).filter(({ from }) => from === 'unit');
+  const isOneError =
+    new Set(unitRecords.map(hashOf)).size === 1 && unitRecords.every((line) => severityOf(line) <= ERROR);
+  return isCompared || isOneError ? unitRecords : [];
 };

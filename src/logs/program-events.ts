@@ -17,8 +17,12 @@ const supervisord = (text: string) => new RegExp(`^[\\d-]{10} [\\d:,]{12} [A-Z]{
 const pm2 = (text: string) => new RegExp(`^[\\dT:-]{19}: PM2 log: ${text}`, 'u');
 /** A reload gives the old process an id such as `_old_0`, which this pattern leaves out. */
 const PM2_APP = 'App \\[(?<name>[^\\]]+):\\d+\\]';
+
+/** The first digits of the MESSAGE_IDs with which systemd logs the life of a unit. */
+const MESSAGE_IDS = { starting: '7d4958e8', started: '39f53479', succeeded: '7ad2d189', failed: 'd9b373ed' };
+
 /** The matched line consists of the id of systemd's message and the unit that it is about. */
-const scope = (ids: string) => new RegExp(`^(?:${ids})\\w+ docker-(?<container>[0-9a-f]{12})`, 'u');
+const dockerScope = (ids: string) => new RegExp(`^(?:${ids})\\w+ docker-(?<container>[0-9a-f]{12})`, 'u');
 /** The matched line consists of the event, the container's id and name, its health, exit code and labels. */
 const podman = (event: string, state = '') =>
   new RegExp(`^(?:${event}) (?<container>[0-9a-f]{12})\\w* (?<name>\\S+) ${state}`, 'u');
@@ -42,9 +46,9 @@ const EVENT_RULES = {
     ['give-up', pm2('Script .+ had too many unstable restarts')],
   ],
   docker: [
-    ['reset', /^7d4958e8\w+ docker\.service$/u],
-    ['start', scope('39f53479')],
-    ['exit', scope('7ad2d189|d9b373ed')],
+    ['reset', new RegExp(`^${MESSAGE_IDS.starting}\\w+ docker\\.service$`, 'u')],
+    ['start', dockerScope(MESSAGE_IDS.started)],
+    ['exit', dockerScope(`${MESSAGE_IDS.succeeded}|${MESSAGE_IDS.failed}`)],
   ],
   podman: [
     ['unhealthy', podman('health_status', 'unhealthy')],
@@ -71,9 +75,9 @@ const STARTED_MS = 10_000;
 const MAX_PROGRAMS = 200;
 
 /** The state of one program, accumulated from its events. Times are by our clock, ms. */
-type History = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
-  readonly last: EventKind;
-  /** When the kind of the newest event changed to `last`. */
+type ProgramHistory = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
+  readonly lastEvent: EventKind;
+  /** When the kind of the newest event changed to `lastEvent`. */
   readonly sinceMs: number;
   /** The times of the latest failures, oldest first, and of the first one of their series. */
   readonly crashesMs: readonly number[];
@@ -83,7 +87,37 @@ type History = Pick<Program, 'name' | 'container' | 'unit' | 'end'> & {
 };
 
 /** The programs of one manager by their names or ids, the one with the newest event last. */
-export type ProgramHistories = Map<string, History>;
+export type ProgramHistories = Map<string, ProgramHistory>;
+
+/** `end` is the manager's text about the exit code or signal, if the line has one. */
+type ProgramEvent = { readonly kind: EventKind; readonly end: string | undefined; readonly atMs: number };
+
+/** Turns "code [1]" into "code 1", and a bare "1" into "exit status 1". */
+const exitText = (end: string | undefined): string | undefined => {
+  const text = end?.replace(/[[\]]/gu, '').replace(/^\d/u, 'exit status $&');
+  return text ? sanitiseLine(text, NAME_CHARS) : undefined;
+};
+
+/** The state and the recent crashes of a program after one more event. */
+const lifecycleAfter = (
+  previous: ProgramHistory | undefined,
+  { kind, end, atMs }: ProgramEvent,
+): Omit<ProgramHistory, 'name' | 'container' | 'unit'> => {
+  // A requested stop holds until the next start, so the exit that follows it is no crash.
+  const lastEvent = previous?.lastEvent === 'stop' && kind !== 'start' ? 'stop' : kind;
+  // Whoever starts a program after a stop or a give-up has probably repaired it.
+  const earlierCrashesMs = lastEvent === 'stop' || lastEvent === 'give-up' ? [] : (previous?.crashesMs ?? []);
+  const recentCrashesMs = earlierCrashesMs.filter((ms) => atMs - ms < CRASH_WINDOW_MS);
+  return {
+    end: lastEvent === 'stop' ? undefined : (exitText(end) ?? previous?.end),
+    lastEvent,
+    sinceMs: previous?.lastEvent === lastEvent ? previous.sinceMs : atMs,
+    crashesMs: lastEvent === 'exit' ? [...recentCrashesMs, atMs].slice(-CRASHES_TO_LOOP) : recentCrashesMs,
+    runMs:
+      lastEvent === 'exit' && previous?.lastEvent === 'start' ? atMs - previous.sinceMs : previous?.runMs,
+    firstCrashMs: recentCrashesMs.length > 0 ? previous?.firstCrashMs : atMs,
+  };
+};
 
 /** Adds the event in a line of the manager's log, if it has one. `atMs` is the line's time by our clock. */
 export const addLine = (histories: ProgramHistories, manager: Manager, line: string, atMs: number) => {
@@ -93,51 +127,42 @@ export const addLine = (histories: ProgramHistories, manager: Manager, line: str
   if (kind === 'reset') histories.clear();
   const key = container ?? name ?? [...histories.keys()].at(-1);
   if (kind === undefined || key === undefined) return;
-  const before = histories.get(key);
-  const last = before?.last === 'stop' && kind !== 'start' ? 'stop' : kind;
-  // Whoever starts a program after a stop or a give-up has probably repaired it.
-  const earlier = last === 'stop' || last === 'give-up' ? [] : (before?.crashesMs ?? []);
-  const recent = earlier.filter((ms) => atMs - ms < CRASH_WINDOW_MS);
-  const exit = end?.replace(/[[\]]/gu, '').replace(/^\d/u, 'exit status $&');
-  histories.delete(key);
-  histories.set(key, {
+  const history = {
     name: sanitiseLine(name ?? key, NAME_CHARS),
     container,
     unit: /"PODMAN_SYSTEMD_UNIT":"([^"]+)"/u.exec(text)?.[1],
-    end: last === 'stop' ? undefined : exit ? sanitiseLine(exit, NAME_CHARS) : before?.end,
-    last,
-    sinceMs: before?.last === last ? before.sinceMs : atMs,
-    crashesMs: last === 'exit' ? [...recent, atMs].slice(-CRASHES_TO_LOOP) : recent,
-    runMs: last === 'exit' && before?.last === 'start' ? atMs - before.sinceMs : before?.runMs,
-    firstCrashMs: recent.length > 0 ? before?.firstCrashMs : atMs,
-  });
+    ...lifecycleAfter(histories.get(key), { kind, end, atMs }),
+  };
+  // Deleting the key first moves the program to the end of the map.
+  histories.delete(key);
+  histories.set(key, history);
   for (const oldest of [...histories.keys()].slice(0, -MAX_PROGRAMS)) histories.delete(oldest);
 };
 
-const isCrashing = ({ crashesMs }: History, nowMs: number): boolean => {
+const isCrashing = ({ crashesMs }: ProgramHistory, nowMs: number): boolean => {
   const [firstMs = 0, lastMs = 0] = [crashesMs[0], crashesMs.at(-1)];
   const intervalMs = (lastMs - firstMs) / (CRASHES_TO_LOOP - 1);
   return crashesMs.length === CRASHES_TO_LOOP && nowMs - lastMs < Math.max(STABLE_MS, 2 * intervalMs);
 };
 
-const stateOf = (history: History, nowMs: number): Pick<Program, 'state' | 'sinceMs'> | undefined => {
-  const { last, sinceMs, container, end, runMs = 0 } = history;
-  if (last === 'give-up') return { state: 'failed', sinceMs };
+const stateOf = (history: ProgramHistory, nowMs: number): Pick<Program, 'state' | 'sinceMs'> | undefined => {
+  const { lastEvent, sinceMs, container, end, runMs = 0 } = history;
+  if (lastEvent === 'give-up') return { state: 'failed', sinceMs };
   // Docker logs no exit code, so only a short run shows a crash.
   const mayBeByDesign = end === undefined && runMs >= STARTED_MS;
   if (isCrashing(history, nowMs))
     return { state: mayBeByDesign ? 'cycling' : 'crashing', sinceMs: history.firstCrashMs };
-  if (last === 'unhealthy') return { state: last, sinceMs };
-  if (last === 'finish') return undefined;
-  if (last === 'start' || nowMs - sinceMs < RESTART_MS) return { state: 'running' };
+  if (lastEvent === 'unhealthy') return { state: lastEvent, sinceMs };
+  if (lastEvent === 'finish') return undefined;
+  if (lastEvent === 'start' || nowMs - sinceMs < RESTART_MS) return { state: 'running' };
   // A container may be meant to run only once.
-  return { state: last === 'exit' && container === undefined ? 'failed' : 'stopped', sinceMs };
+  return { state: lastEvent === 'exit' && container === undefined ? 'failed' : 'stopped', sinceMs };
 };
 
 /** The state of each program at `nowMs`. Programs that have ended as expected are left out. */
 export const programsAt = (histories: ProgramHistories, nowMs: number): readonly Program[] =>
   [...histories.values()].flatMap((history) => {
     const { name, container, unit, end } = history;
-    const found = stateOf(history, nowMs);
-    return found ? { name, container, unit, ...found, ...(found.state !== 'running' && { end }) } : [];
+    const status = stateOf(history, nowMs);
+    return status ? { name, container, unit, ...status, ...(status.state !== 'running' && { end }) } : [];
   });

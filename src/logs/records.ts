@@ -42,10 +42,10 @@ const PATTERNS = [
 ] as const;
 
 /** `empty`: the line has only a prefix. `cause`: Java's "Caused by". `source`: any other line within a traceback. */
-type Kind = (typeof PATTERNS)[number][0] | 'empty' | 'cause' | 'exception' | 'source' | 'text';
+type LineKind = (typeof PATTERNS)[number][0] | 'empty' | 'cause' | 'exception' | 'source' | 'text';
 
 /** A line, its text after the prefix, and its kind. */
-type Part = { readonly line: LogLine; readonly body: string; readonly kind: Kind };
+type Part = { readonly line: LogLine; readonly body: string; readonly kind: LineKind };
 
 /** An exception that can be recognised outside of a traceback. */
 const EXCEPTION = /^(?:[\w$]+\.)*[\w$]*(?:Error|Exception)(?: \[\w+\])?(?:: |$)/u;
@@ -54,7 +54,7 @@ const PYTHON_EXCEPTION = /^(?:(?:\w+\.)*[A-Z]\w*(?:: |$)|\w+(?:\.\w+)+: )/u;
 /** A line of source code, or a function in a trace of Go: `main.(*Server).start(0xc000012345)`. */
 const CALL = /^[\w./*()[\]-]+\([^()]*\)$/u;
 
-const kindOf = ({ text, from }: LogLine, body: string): Kind => {
+const kindOf = ({ text, from }: LogLine, body: string): LineKind => {
   if (from === 'systemd') return 'text';
   if (body === '') return 'empty';
   if (text.slice(0, -body.length).includes('Caused by:')) return 'cause';
@@ -63,14 +63,14 @@ const kindOf = ({ text, from }: LogLine, body: string): Kind => {
 };
 
 /** The kept lines of a failing unit are grouped again at each evaluation. */
-const parts = new WeakMap<LogLine, Part>();
+const partCache = new WeakMap<LogLine, Part>();
 
 const partOf = (line: LogLine): Part => {
-  const known = parts.get(line);
-  if (known !== undefined) return known;
+  const cachedPart = partCache.get(line);
+  if (cachedPart !== undefined) return cachedPart;
   const body = withoutPrefix(line.text.trim());
   const part = { line, body, kind: kindOf(line, body) };
-  parts.set(line, part);
+  partCache.set(line, part);
   return part;
 };
 
@@ -80,11 +80,11 @@ const GAP_MS = 1000;
 const SOURCE_LINES = 10;
 
 /** These lines mean nothing without the line that they belong to. */
-const FRAMES: readonly Kind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
-const DEPENDENT: readonly Kind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
+const FRAMES: readonly LineKind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
+const DEPENDENT: readonly LineKind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
 
 /** The line reports an error, and may look like a frame or a detail only by chance: "ERROR at least one is needed (see …)". */
-const mayBeOwnError = ({ kind, line }: Part): boolean =>
+const mayBeSeparateError = ({ kind, line }: Part): boolean =>
   (kind === 'frame' || kind === 'detail') && levelOf(line.text) === ERROR;
 
 /** Whether a Python traceback has begun, and its exception is still to come. */
@@ -100,41 +100,49 @@ const inTraceback = (part: Part): Part => {
 };
 
 /** Whether a line that could also stand alone continues the record. */
-const continuesError = ([first, ...rest]: readonly [Part, ...Part[]], { kind, line }: Part): boolean => {
-  const last = rest.findLast((part) => part.kind !== 'empty') ?? first;
+const continuesError = (
+  [first, ...laterParts]: readonly [Part, ...Part[]],
+  { kind, line }: Part,
+): boolean => {
+  const last = laterParts.findLast((part) => part.kind !== 'empty') ?? first;
   const isBelowError = first.kind === 'item' || isError(first.line);
   switch (kind) {
     case 'traceback':
-      return last.kind === 'chain' || (isBelowError && !rest.some((part) => FRAMES.includes(part.kind)));
+      return (
+        last.kind === 'chain' || (isBelowError && !laterParts.some((part) => FRAMES.includes(part.kind)))
+      );
     case 'exception':
       // A source line, perhaps with a caret, may come first. A Java program logs its own words first.
       return (
         last.kind === 'caret' ||
-        (rest.length === 0 && CALL.test(first.body)) ||
-        (rest.length === 0 && first.kind === 'text' && isBelowError && levelOf(line.text) === undefined)
+        (laterParts.length === 0 && CALL.test(first.body)) ||
+        (laterParts.length === 0 && first.kind === 'text' && isBelowError && levelOf(line.text) === undefined)
       );
     case 'item':
     case 'heading':
     case 'question':
       return isBelowError || last.kind === 'heading' || last.kind === 'item';
     default:
-      return last.kind === 'underline' && rest.at(-2)?.kind === 'heading';
+      return last.kind === 'underline' && laterParts.at(-2)?.kind === 'heading';
   }
 };
 
 /** The line as a further part of the record; undefined if it begins a new one. */
 const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | undefined => {
-  const { line: before, kind: kindBefore } = group.at(-1) ?? group[0];
+  const { line: previousLine, kind: previousKind } = group.at(-1) ?? group[0];
   const { line, kind, body } = part;
-  const isSameRun = !line.invocation || !before.invocation || line.invocation === before.invocation;
-  if (line.from !== 'unit' || !isSameRun || Math.abs(line.atMs - before.atMs) > GAP_MS) return undefined;
+  const isSameRun =
+    !line.invocation || !previousLine.invocation || line.invocation === previousLine.invocation;
+  if (line.from !== 'unit' || !isSameRun || Math.abs(line.atMs - previousLine.atMs) > GAP_MS)
+    return undefined;
   if (awaitsException(group)) return inTraceback(part);
-  if (kindBefore === 'frame' && CALL.test(body)) return { ...part, kind: 'frame' };
+  if (previousKind === 'frame' && CALL.test(body)) return { ...part, kind: 'frame' };
   // A line of only "Error:" begins a record, and the next line has its message.
   if (kind === 'empty' && /^error:?$/iu.test(line.text)) return undefined;
-  if (group.length === 1 && /^error:?$/iu.test(before.text))
+  if (group.length === 1 && /^error:?$/iu.test(previousLine.text))
     return { ...part, kind: kind === 'text' ? 'exception' : kind };
-  if (mayBeOwnError(part) && !isError(group[0].line) && !DEPENDENT.includes(kindBefore)) return undefined;
+  if (mayBeSeparateError(part) && !isError(group[0].line) && !DEPENDENT.includes(previousKind))
+    return undefined;
   const isDependent = kind === 'cause' || (kind !== 'traceback' && DEPENDENT.includes(kind));
   return isDependent || continuesError(group, part) ? part : undefined;
 };
@@ -142,16 +150,16 @@ const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | und
 /** The lines in groups, ordered by their first lines. The lines of several units or files may be interleaved. */
 const groupLines = (lines: readonly LogLine[]): readonly (readonly Part[])[] => {
   const groups: Part[][] = [];
-  const open = new Map<string, [Part, ...Part[]]>();
+  const openGroups = new Map<string, [Part, ...Part[]]>();
   for (const part of lines.map(partOf)) {
     const writer = `${part.line.from} ${part.line.file ?? part.line.unit}`;
-    const group = open.get(writer);
+    const group = openGroups.get(writer);
     const next = group && continuation(group, part);
     if (next !== undefined) group?.push(next);
     else {
-      const fresh: [Part] = [part];
-      groups.push(fresh);
-      open.set(writer, fresh);
+      const newGroup: [Part] = [part];
+      groups.push(newGroup);
+      openGroups.set(writer, newGroup);
     }
   }
   return groups;
@@ -168,14 +176,14 @@ const exceptionOf = (group: readonly Part[]): Part | undefined => {
 };
 
 /** The first error in a report's underlined section, with the next item. Earlier lists only name possible reasons. */
-const findingOf = (group: readonly Part[]): Part | undefined => {
+const reportErrorOf = (group: readonly Part[]): Part | undefined => {
   const start = group.findIndex(({ kind }) => kind === 'underline');
-  const at = group.findIndex(
+  const itemIndex = group.findIndex(
     ({ kind, body }, index) => index > start && kind === 'item' && (isErrorText(body) || statesReason(body)),
   );
-  const [item, next] = group.slice(at);
-  if (start === -1 || at === -1 || item === undefined) return undefined;
-  const heading = group.slice(start, at).findLast(({ kind }) => kind === 'heading')?.body ?? '';
+  const [item, next] = group.slice(itemIndex);
+  if (start === -1 || itemIndex === -1 || item === undefined) return undefined;
+  const heading = group.slice(start, itemIndex).findLast(({ kind }) => kind === 'heading')?.body ?? '';
   const items = next?.kind === 'item' ? [item, next] : [item];
   const text = `${heading} ${items.map(({ body }) => body.slice(2)).join('; ')}`.trim();
   return { ...item, line: { ...item.line, text } };
@@ -184,11 +192,11 @@ const findingOf = (group: readonly Part[]): Part | undefined => {
 /** The part that has the message; undefined if the group is only the rest of a record whose beginning is missing. */
 const messagePart = (group: readonly Part[]): Part | undefined => {
   const [first, second] = group;
-  if (first !== undefined && second === undefined && mayBeOwnError(first)) return first;
+  if (first !== undefined && second === undefined && mayBeSeparateError(first)) return first;
   // The lines may begin at a source line in the middle of a traceback.
   const isSource = second?.kind === 'caret' || second?.kind === 'python-frame';
   const head = first === undefined || isSource || DEPENDENT.includes(first.kind) ? undefined : first;
-  return findingOf(group) ?? exceptionOf(group) ?? head;
+  return reportErrorOf(group) ?? exceptionOf(group) ?? head;
 };
 
 const recordOf = (group: readonly Part[]): LogRecord | undefined => {
@@ -196,9 +204,9 @@ const recordOf = (group: readonly Part[]): LogRecord | undefined => {
   if (message === undefined) return undefined;
   const lines = group.map(({ line }) => line);
   if (group.length === 1) return { ...message.line, lines, isTrace: false };
-  const at = group.indexOf(message);
-  const next = group[at + 1];
-  const before = group.slice(0, Math.max(0, at)).findLast(({ kind }) => kind !== 'caret');
+  const messageIndex = group.indexOf(message);
+  const next = group[messageIndex + 1];
+  const previousPart = group.slice(0, Math.max(0, messageIndex)).findLast(({ kind }) => kind !== 'caret');
   const { priority, text } = lines[0] ?? message.line;
   return {
     ...message.line,
@@ -207,7 +215,7 @@ const recordOf = (group: readonly Part[]): LogRecord | undefined => {
     priority: Math.min(message.line.priority, priority, levelOf(text) ?? priority),
     lines,
     isTrace: group.some(({ kind }) => FRAMES.includes(kind)),
-    source: before?.kind === 'source' || before?.kind === 'text' ? before.body : undefined,
+    source: previousPart?.kind === 'source' || previousPart?.kind === 'text' ? previousPart.body : undefined,
   };
 };
 
@@ -225,12 +233,12 @@ const READ_LINES = 200;
 export const exceptionIn = (text: string): string | undefined => {
   if (!text.includes('\n')) return undefined;
   const entry = { unit: '', atMs: 0, priority: INFO, from: 'unit' } as const;
-  const all = text.split('\n');
-  const ends = all.toSpliced(READ_LINES, Math.max(0, all.length - 2 * READ_LINES));
-  const lines = ends.map((line) => ({ ...entry, text: line.trim().slice(0, TEXT_CHARS) }));
+  const allLines = text.split('\n');
+  const outerLines = allLines.toSpliced(READ_LINES, Math.max(0, allLines.length - 2 * READ_LINES));
+  const lines = outerLines.map((line) => ({ ...entry, text: line.trim().slice(0, TEXT_CHARS) }));
   const trace = recordsOf(lines).find(({ isTrace }) => isTrace);
-  const lacksLevel = trace !== undefined && trace.priority <= ERROR && levelOf(trace.text) === undefined;
-  return lacksLevel ? `ERROR ${trace.text}` : trace?.text;
+  const isLevelMissing = trace !== undefined && trace.priority <= ERROR && levelOf(trace.text) === undefined;
+  return isLevelMissing ? `ERROR ${trace.text}` : trace?.text;
 };
 
 /** Filters lines by whole records, so that the remaining lines give the same records again. */
@@ -238,8 +246,8 @@ export const filterRecords = (
   lines: readonly LogLine[],
   isKept: (record: LogRecord) => boolean,
 ): readonly LogLine[] => {
-  const kept = new Set(recordsOf(lines).flatMap((record) => (isKept(record) ? record.lines : [])));
-  return lines.filter((line) => kept.has(line));
+  const keptLines = new Set(recordsOf(lines).flatMap((record) => (isKept(record) ? record.lines : [])));
+  return lines.filter((line) => keptLines.has(line));
 };
 
 /** A long trace keeps this many lines at each end. */
@@ -250,17 +258,17 @@ const END_LINES = 8;
  * the message. The log view reads the journal itself, and shows all frames.
  */
 export const withShortTraces = (lines: readonly LogLine[]): readonly LogLine[] => {
-  const omitted = new Set<LogLine>();
+  const omittedLines = new Set<LogLine>();
   for (const group of groupLines(lines)) {
     // The frame before a line that stays is kept, so that the line is recognised again.
     let isFrameNeeded = true;
     for (const { line, kind } of group.slice(END_LINES, -END_LINES).toReversed()) {
       const isFrame = ['python-frame', 'frame', 'source', 'caret'].includes(kind);
-      if (isFrame && !isFrameNeeded) omitted.add(line);
+      if (isFrame && !isFrameNeeded) omittedLines.add(line);
       isFrameNeeded = !isFrame || (isFrameNeeded && (kind === 'source' || kind === 'caret'));
     }
   }
-  return omitted.size === 0 ? lines : lines.filter((line) => !omitted.has(line));
+  return omittedLines.size === 0 ? lines : lines.filter((line) => !omittedLines.has(line));
 };
 
 /** Replaces each stack trace by the line with its message. */

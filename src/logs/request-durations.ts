@@ -6,7 +6,7 @@ import type { RequestCount } from './access/outcome.ts';
 /** A request is slow if it takes `factor` times as long as usual, and at least `leastMs`. */
 const SLOW = { factor: 4, leastMs: 750 };
 /** A mean of fewer requests says too little. */
-const LEAST_REQUESTS = 5;
+const MIN_REQUESTS = 5;
 /** The past weighs as much as this many requests, so that the usual duration follows a gradual change. */
 const PAST_WEIGHT = 2000;
 /** A path that has not had its usual duration for this long gets a new one, ms. */
@@ -26,7 +26,7 @@ export const isMuchSlower = (ms: number, usualMs: number): boolean =>
 /** Undefined until the path has been answered in time often enough. */
 export const usualMsOf = (usual: UsualDurations, path: string): number | undefined => {
   const { count = 0, ms } = usual.get(path) ?? {};
-  return count >= LEAST_REQUESTS ? ms : undefined;
+  return count >= MIN_REQUESTS ? ms : undefined;
 };
 
 /** Gives the outcome `slow` to requests that took much longer than usual, and learns from the others. */
@@ -38,9 +38,9 @@ export const withRelativeSlowness = (
   const { path, outcome, meanMs, count } = request;
   if (outcome !== 'ok' || meanMs === undefined || count === 0) return request;
   // An undated sample of the past has the time 0.
-  const known = usual.get(path);
-  if (known?.atMs === 0) usual.set(path, { ...known, atMs });
-  else if (known && atMs - known.atMs > REBASELINE_MS) usual.delete(path);
+  const baseline = usual.get(path);
+  if (baseline?.atMs === 0) usual.set(path, { ...baseline, atMs });
+  else if (baseline && atMs - baseline.atMs > REBASELINE_MS) usual.delete(path);
   if (isMuchSlower(meanMs, usualMsOf(usual, path) ?? Infinity)) return { ...request, outcome: 'slow' };
   const past = usual.get(path) ?? { count: 0, ms: 0 };
   const ms = (past.ms * past.count + meanMs * count) / (past.count + count);
@@ -50,32 +50,34 @@ export const withRelativeSlowness = (
   return request;
 };
 
-const rounded = (ms: number): number => Number(ms.toPrecision(2));
+const toTwoDigits = (ms: number): number => Number(ms.toPrecision(2));
 
 /** The median duration of each of the busiest paths among these successful requests. */
 export const durationsOf = (
   usual: UsualDurations,
   requests: readonly RequestCount[],
 ): UnitTraffic['durations'] => {
-  const timed = requests
+  const fastestFirst = requests
     .filter(({ meanMs }) => meanMs !== undefined)
     .toSorted((a, b) => (a.meanMs ?? 0) - (b.meanMs ?? 0));
-  const all = [...Map.groupBy(timed, ({ path }) => path)].map(([path, classes]) => {
-    const count = classes.reduce((sum, one) => sum + one.count, 0);
-    let faster = 0;
-    const median = classes.find((one) => {
-      faster += one.count;
-      return faster > count / 2;
+  const pathDurations = [...Map.groupBy(fastestFirst, ({ path }) => path)].map(([path, buckets]) => {
+    const count = buckets.reduce((sum, one) => sum + one.count, 0);
+    let cumulativeCount = 0;
+    const median = buckets.find((one) => {
+      cumulativeCount += one.count;
+      return cumulativeCount > count / 2;
     });
     const usualMs = usualMsOf(usual, path);
     return {
       path,
       count: Math.round(count),
-      ms: rounded(median?.meanMs ?? 0),
-      usualMs: usualMs && rounded(usualMs),
+      ms: toTwoDigits(median?.meanMs ?? 0),
+      usualMs: usualMs && toTwoDigits(usualMs),
     };
   });
-  return all.length === 0 ? undefined : all.toSorted((a, b) => b.count - a.count).slice(0, PATHS_REPORTED);
+  return pathDurations.length === 0
+    ? undefined
+    : pathDurations.toSorted((a, b) => b.count - a.count).slice(0, PATHS_REPORTED);
 };
 
 /** The 95th percentile of the durations, by the nearest rank, ms. Undefined if the log has no durations. */
@@ -84,9 +86,9 @@ export const p95Of = (requests: readonly RequestCount[]): number | undefined => 
     .flatMap(({ count, histogram = [] }) => histogram.map(({ ms, share }) => ({ ms, count: count * share })))
     .toSorted((a, b) => b.ms - a.ms);
   const total = Math.round(slowestFirst.reduce((sum, { count }) => sum + count, 0));
-  let slower = 0;
+  let cumulativeCount = 0;
   return slowestFirst.find(({ count }) => {
-    slower += count;
-    return Math.round(slower) > total / 20;
+    cumulativeCount += count;
+    return Math.round(cumulativeCount) > total / 20;
   })?.ms;
 };

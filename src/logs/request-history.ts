@@ -1,6 +1,7 @@
 /**
  * Finds the requests that keep failing in the access log of one unit, by comparing each path with its own past. The
- * input is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock.
+ * input is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock. Each path
+ * has three series, for errors, rejections and delays. The empty path stands for all paths together.
  */
 
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
@@ -13,7 +14,7 @@ type Counts = { good: number; bad: number };
 type Interval = Counts & { readonly atMs: number };
 
 /** Consecutive intervals in which unusually many requests have failed. */
-type Run = Counts & {
+type FailureRun = Counts & {
   readonly sinceMs: number;
   /** The successful requests per ms just before the run; undefined if only an undated sample precedes it. */
   readonly goodRateBefore: number | undefined;
@@ -28,13 +29,13 @@ type Run = Counts & {
  */
 type Series = {
   readonly path: string;
-  readonly counts: 'errors' | 'rejections' | 'delays';
+  readonly category: 'errors' | 'rejections' | 'delays';
   /** The counts outside of runs. */
   readonly usual: Counts;
   /** The path has been answered with 2xx. A redirect proves nothing, because many servers redirect every path. */
   hasWorked?: boolean;
   recent: readonly Interval[];
-  run?: Run;
+  run?: FailureRun;
 };
 
 export type RequestHistory = {
@@ -59,12 +60,12 @@ const RATE_WINDOW_MS = 30_000;
 const SERIES_MAX = 750;
 const PATHS_REPORTED = 20;
 /** The smallest share of bad requests that begins a run. */
-const LEAST_SHARE = { errors: 0.02, rejections: 0.5, delays: 0.25 };
+const MIN_BAD_SHARE = { errors: 0.02, rejections: 0.5, delays: 0.25 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
 const CONFIRMED = { bad: 5, intervals: 3 };
 /** Without a dated past, this many failures confirm a run, instead of its duration and a comparison of rates. */
 const FAILURES_WITHOUT_PAST = 100;
-/** These statuses judge the content of a request, as for a declined payment. Only very many of them are a fault. */
+/** These statuses reject the content of a request, as for a declined payment. Only very many of them are a fault. */
 const CONTENT_REJECTED = { statuses: ['402', '409', '412', '416', '422'], confirmed: 100 };
 /** A run is over after enough successes that this many failures would have been expected among them. */
 const EXPECTED_FAILURES = 5;
@@ -79,6 +80,17 @@ const EXPIRY_MS = { least: 20_000, most: 300_000 };
 /** Traffic has stopped if `requests` expected ones are missing. That is reported from `leastMs` until `mostMs`. */
 const SILENCE = { requests: 40, leastMs: 20_000, mostMs: 900_000 };
 
+/** A share of bad requests is clearly higher or lower than another if they differ by this factor. */
+const CLEAR_FACTOR = 4;
+const MAJORITY = 0.5;
+/** The successes of a run, or of one interval, count as undiminished if they reach this share of the expected ones. */
+const UNDIMINISHED_SHARE = { run: 0.8, interval: 0.85 };
+const MAX_REQUESTS_TO_RECOVER = 100;
+/** The usual counts are halved when they exceed this total. */
+const MAX_USUAL_REQUESTS = 10_000;
+/** A run with this many requests and less than this share of failures is background noise. */
+const BACKGROUND = { requests: 200, share: 0.25 };
+
 export const newRequestHistory = (): RequestHistory => ({
   series: new Map(),
   durations: new Map(),
@@ -91,70 +103,82 @@ const total = ({ good, bad }: Counts): number => good + bad;
 const badShare = (counts: Counts): number => counts.bad / (total(counts) || 1);
 export const countOf = (requests: readonly Pick<RequestCount, 'count'>[]): number =>
   sum(requests.map(({ count }) => count));
-const added = (all: readonly Counts[]): Counts => ({
-  good: sum(all.map(({ good }) => good)),
-  bad: sum(all.map(({ bad }) => bad)),
+const sumCounts = (list: readonly Counts[]): Counts => ({
+  good: sum(list.map(({ good }) => good)),
+  bad: sum(list.map(({ bad }) => bad)),
 });
 
 /**
  * Many paths always redirect, so a redirect counts as a rejection only for all paths together, as in a redirect loop.
  */
-const isBad = ({ path, counts }: Series, outcome: string): boolean => {
-  if (counts === 'delays' || outcome === 'slow') return counts === 'delays' && outcome === 'slow';
-  if (counts === 'errors' || isServerError(outcome)) return counts === 'errors' && isServerError(outcome);
+const isBad = ({ path, category }: Series, outcome: string): boolean => {
+  if (category === 'delays' || outcome === 'slow') return category === 'delays' && outcome === 'slow';
+  if (category === 'errors' || isServerError(outcome)) return category === 'errors' && isServerError(outcome);
   return outcome !== 'ok' && (path === '' || !outcome.startsWith('3'));
 };
 
 /** The share of bad requests that is unusual for the series. */
-const thresholdOf = ({ counts, usual }: Series): number =>
-  Math.max(LEAST_SHARE[counts], Math.min(4 * badShare(usual), (1 + badShare(usual)) / 2));
+const thresholdOf = ({ category, usual }: Series): number =>
+  Math.max(MIN_BAD_SHARE[category], Math.min(CLEAR_FACTOR * badShare(usual), (1 + badShare(usual)) / 2));
 
 /** How unlikely the run is at the usual share of bad requests: the logarithm of the ratio of the two likelihoods. */
-const surpriseOf = ({ usual }: Series, run: Run): number => {
+const surpriseOf = ({ usual }: Series, run: FailureRun): number => {
   // A short past may have had no failure by chance, so two are assumed.
   const [expected, share] = [(usual.bad + 2) / (total(usual) + 4), badShare(run)];
-  const ofSuccesses = run.good === 0 ? 0 : run.good * Math.log((1 - share) / (1 - expected));
-  return share > expected ? run.bad * Math.log(share / expected) + ofSuccesses : 0;
+  const successTerm = run.good === 0 ? 0 : run.good * Math.log((1 - share) / (1 - expected));
+  return share > expected ? run.bad * Math.log(share / expected) + successTerm : 0;
 };
 
-const commonestOutcome = ({ outcomes }: Run): string =>
+const commonestOutcome = ({ outcomes }: FailureRun): string =>
   [...outcomes].toSorted((one, other) => other[1] - one[1])[0]?.[0] ?? '';
 
-const standingOf = (series: Series, run: Run, firstMs = 0): RequestFailure['standing'] => {
-  const { usual, counts, recent } = series;
-  const share = badShare(run);
+/** Whether the run has enough failures, over enough time, to be more than a suspicion. */
+const isLargeEnough = (series: Series, run: FailureRun): boolean => {
   // The part that is read of a very busy log covers only a moment.
   const isBrief =
     run.badIntervals < CONFIRMED.intervals &&
     (run.goodRateBefore !== undefined || run.bad < FAILURES_WITHOUT_PAST);
   const { statuses, confirmed } = CONTENT_REJECTED;
-  const leastBad = statuses.includes(commonestOutcome(run)) ? confirmed : CONFIRMED.bad;
-  if (run.bad < leastBad || isBrief || share < thresholdOf(series)) return 'suspected';
-  const chanceOfSuccesses = ((run.good + 1) / (total(run) + 1)) ** usual.good;
-  if (chanceOfSuccesses >= COINCIDENCE || badShare(usual) >= 0.5)
+  const minFailures = statuses.includes(commonestOutcome(run)) ? confirmed : CONFIRMED.bad;
+  return run.bad >= minFailures && !isBrief && badShare(run) >= thresholdOf(series);
+};
+
+/** Whether the failures come on top of the usual successes, as those of a scanner do, instead of replacing them. */
+const isExtraTraffic = ({ category, recent }: Series, run: FailureRun): boolean => {
+  if (run.goodRateBefore === undefined)
+    return category !== 'errors' && (run.good !== 0 || run.bad < FAILURES_WITHOUT_PAST);
+  const durationMs = (recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS;
+  const expectedGood = run.goodRateBefore * durationMs;
+  if (category !== 'errors')
+    return expectedGood - run.good < Math.max(EXPECTED_FAILURES, expectedGood * MIN_BAD_SHARE[category]);
+  const keepsSucceeding = run.good >= CONFIRMED.bad && run.good > UNDIMINISHED_SHARE.run * expectedGood;
+  return badShare(run) >= MAJORITY && keepsSucceeding;
+};
+
+/**
+ * A run is `suspected` while the evidence is weak. If the path did not work before, it has failed `always` (since the
+ * log began at `firstMs`) or was `untried`. Otherwise the failures are `extra` traffic, or a `new` outage.
+ */
+const classifyRun = (series: Series, run: FailureRun, firstMs = 0): RequestFailure['standing'] => {
+  if (!isLargeEnough(series, run)) return 'suspected';
+  const chanceOfEarlierSuccesses = ((run.good + 1) / (total(run) + 1)) ** series.usual.good;
+  if (chanceOfEarlierSuccesses >= COINCIDENCE || badShare(series.usual) >= MAJORITY)
     return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
   if (surpriseOf(series, run) < SURPRISE.confirmed) return 'suspected';
-  if (run.goodRateBefore === undefined)
-    return counts === 'errors' || (run.good === 0 && run.bad >= FAILURES_WITHOUT_PAST) ? 'new' : 'extra';
-  const goodsDue = run.goodRateBefore * ((recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS);
-  const isExtra =
-    counts === 'errors'
-      ? share >= 0.5 && run.good >= CONFIRMED.bad && run.good > 0.8 * goodsDue
-      : goodsDue - run.good < Math.max(EXPECTED_FAILURES, goodsDue * LEAST_SHARE[counts]);
-  return isExtra ? 'extra' : 'new';
+  return isExtraTraffic(series, run) ? 'extra' : 'new';
 };
 
 /** Whether the newest requests succeed, and are enough to prove it. */
-const hasRecovered = (series: Series, run: Run): boolean => {
-  const needed = Math.min(100, EXPECTED_FAILURES / badShare(run));
-  const from = series.recent.findLastIndex(
-    (_, at) => at < series.recent.length - 1 && total(added(series.recent.slice(at))) >= needed,
+const hasRecovered = (series: Series, run: FailureRun): boolean => {
+  const neededRequests = Math.min(MAX_REQUESTS_TO_RECOVER, EXPECTED_FAILURES / badShare(run));
+  const firstIndex = series.recent.findLastIndex(
+    (_, at) => at < series.recent.length - 1 && total(sumCounts(series.recent.slice(at))) >= neededRequests,
   );
-  const limit = Math.min(thresholdOf(series), badShare(run) / 4);
-  return from >= 0 && badShare(added(series.recent.slice(from))) < limit;
+  const limit = Math.min(thresholdOf(series), badShare(run) / CLEAR_FACTOR);
+  return firstIndex >= 0 && badShare(sumCounts(series.recent.slice(firstIndex))) < limit;
 };
 
-const hasExpired = ({ sinceMs, lastBadMs, bad, good }: Run, nowMs: number): boolean => {
+const hasExpired = ({ sinceMs, lastBadMs, bad, good }: FailureRun, nowMs: number): boolean => {
   // The first failures of a quiet site do not show yet how far apart its requests are.
   const gapMs = good === 0 && bad < CONFIRMED.bad ? Infinity : (lastBadMs - sinceMs + INTERVAL_MS) / bad;
   return nowMs - lastBadMs > Math.min(EXPIRY_MS.most, Math.max(EXPIRY_MS.least, 8 * gapMs));
@@ -162,28 +186,44 @@ const hasExpired = ({ sinceMs, lastBadMs, bad, good }: Run, nowMs: number): bool
 
 const addToUsual = ({ usual }: Series, { good, bad }: Counts): void => {
   // Old counts fade, so that the history follows a slow change.
-  const weight = total(usual) > 10_000 ? 0.5 : 1;
-  Object.assign(usual, { good: usual.good * weight + good, bad: usual.bad * weight + bad });
+  const weight = total(usual) > MAX_USUAL_REQUESTS ? 0.5 : 1;
+  usual.good = usual.good * weight + good;
+  usual.bad = usual.bad * weight + bad;
 };
 
 /** An outage must not raise the share of failures that counts as usual. */
-const endRun = (series: Series, run: Run): void => {
-  if (standingOf(series, run) !== 'new') addToUsual(series, run);
+const endRun = (series: Series, run: FailureRun): void => {
+  if (classifyRun(series, run) !== 'new') addToUsual(series, run);
   series.run = undefined;
 };
 
 const isSuccess = ({ outcome }: RequestCount): boolean => outcome === 'ok' || outcome === 'slow';
 
 /** For server errors, any other answer below 400 shows that the server works. For rejections, only a fast success does. */
-const isGood = ({ counts }: Series, request: RequestCount): boolean =>
-  counts === 'errors' ? isSuccess(request) || request.outcome.startsWith('3') : request.outcome === 'ok';
+const isGood = ({ category }: Series, request: RequestCount): boolean =>
+  category === 'errors' ? isSuccess(request) || request.outcome.startsWith('3') : request.outcome === 'ok';
 
 /** The successful requests per ms before `atMs`; undefined if only an undated sample precedes that time. */
 const goodRateOf = ({ recent }: Series, atMs: number): number | undefined => {
-  const before = recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
+  const recentIntervals = recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
   return recent.at(-1)?.atMs === 0
     ? undefined
-    : added(before).good / (atMs - (before[0]?.atMs ?? 0) || INTERVAL_MS);
+    : sumCounts(recentIntervals).good / (atMs - (recentIntervals[0]?.atMs ?? 0) || INTERVAL_MS);
+};
+
+const extendRun = (
+  run: FailureRun,
+  { atMs, good, bad }: Interval,
+  failures: readonly RequestCount[],
+): void => {
+  run.good += good;
+  run.bad += bad;
+  if (bad > 0) {
+    run.lastBadMs = atMs;
+    run.badIntervals += 1;
+  }
+  for (const { outcome, count } of failures)
+    run.outcomes.set(outcome, (run.outcomes.get(outcome) ?? 0) + count);
 };
 
 const addToSeries = (
@@ -193,31 +233,28 @@ const addToSeries = (
   delayMs: number,
 ): void => {
   series.hasWorked ||= requests.some(isSuccess);
-  const failed = requests.filter(({ outcome }) => isBad(series, outcome));
+  const failures = requests.filter(({ outcome }) => isBad(series, outcome));
   const good = countOf(requests.filter((request) => isGood(series, request)));
-  const interval = { atMs, good, bad: countOf(failed) };
+  const interval = { atMs, good, bad: countOf(failures) };
   if (total(interval) === 0) return;
   if (series.run && hasExpired(series.run, atMs - delayMs)) endRun(series, series.run);
-  const before = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
+  const recentIntervals = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
   if (interval.bad > 0 && badShare(interval) >= thresholdOf(series)) {
     const goodRateBefore = goodRateOf(series, atMs);
-    const counts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
-    series.run ??= { ...counts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
+    const emptyCounts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
+    series.run ??= { ...emptyCounts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
   }
-  series.recent = [...before.slice(1 - INTERVALS_KEPT), interval];
+  series.recent = [...recentIntervals.slice(1 - INTERVALS_KEPT), interval];
   const { run } = series;
   if (run === undefined) {
     addToUsual(series, interval);
     return;
   }
-  Object.assign(run, added([run, interval]));
-  if (interval.bad > 0) Object.assign(run, { lastBadMs: atMs, badIntervals: run.badIntervals + 1 });
-  for (const { outcome, count } of failed)
-    run.outcomes.set(outcome, (run.outcomes.get(outcome) ?? 0) + count);
+  extendRun(run, interval, failures);
   // A low, lasting share of failures must become the path's usual one, or a later outage would not count as new.
-  const isLong = total(run) >= 200 && run.badIntervals >= CONFIRMED.intervals;
-  const isHabit = isLong && badShare(run) < 0.25 && standingOf(series, run) !== 'new';
-  if (isHabit || hasRecovered(series, run)) endRun(series, run);
+  const isLong = total(run) >= BACKGROUND.requests && run.badIntervals >= CONFIRMED.intervals;
+  const isBackgroundNoise = isLong && badShare(run) < BACKGROUND.share && classifyRun(series, run) !== 'new';
+  if (isBackgroundNoise || hasRecovered(series, run)) endRun(series, run);
 };
 
 const hasEverWorked = ({ series }: RequestHistory, path: string): boolean =>
@@ -228,18 +265,18 @@ const hasLostSuccesses = (
   history: RequestHistory,
   atMs: number,
   path: string,
-  all: readonly RequestCount[],
+  allRequests: readonly RequestCount[],
 ) => {
   const series = history.series.get(`errors ${path}`);
   const rateBefore = series && (series.run ? series.run.goodRateBefore : goodRateOf(series, atMs));
-  const successes = all.filter((request) => request.path === path && request.outcome === 'ok');
+  const successes = allRequests.filter((request) => request.path === path && request.outcome === 'ok');
   const expected = (rateBefore ?? 0) * INTERVAL_MS;
   // The square root allows for chance.
-  return countOf(successes) < 0.85 * expected - Math.sqrt(expected);
+  return countOf(successes) < UNDIMINISHED_SHARE.interval * expected - Math.sqrt(expected);
 };
 
 /**
- * Whether these failures are the affair of one client, such as a crawler that exceeds a rate limit. Any visitor can
+ * Whether these failures concern only one client, such as a crawler that exceeds a rate limit. Any visitor can
  * cause them, so they must not raise an alarm. A proxy is one client too, so server errors still count if they have
  * replaced the successes of a path.
  */
@@ -247,63 +284,72 @@ const concernsSingleClient = (
   history: RequestHistory,
   atMs: number,
   request: RequestCount,
-  all: readonly RequestCount[],
+  allRequests: readonly RequestCount[],
 ): boolean => {
   const { path, outcome, othersServed } = request;
   if (othersServed === undefined) return false;
   if (outcome.startsWith('4') || !hasEverWorked(history, path)) return true;
   // nginx answers with 503 when a client exceeds its limit.
-  const mayBeOwnFault = othersServed === 'same-path' || outcome === '503';
-  return mayBeOwnFault && !hasLostSuccesses(history, atMs, path, all);
+  const mayBeClientFault = othersServed === 'same-path' || outcome === '503';
+  return mayBeClientFault && !hasLostSuccesses(history, atMs, path, allRequests);
+};
+
+/** Adds the requests to each of the three series of a path. */
+const addToPath = (
+  history: RequestHistory,
+  atMs: number,
+  path: string,
+  pathRequests: readonly RequestCount[],
+): void => {
+  for (const category of ['errors', 'rejections', 'delays'] as const) {
+    const key = `${category} ${path}`;
+    const series = history.series.get(key) ?? { path, category, usual: { good: 0, bad: 0 }, recent: [] };
+    // A path that has never been fast, such as a long poll, does not slow down the whole site.
+    const isComparable = (one: RequestCount): boolean =>
+      path !== '' || one.outcome !== 'slow' || usualMsOf(history.durations, one.path) !== undefined;
+    addToSeries(series, atMs, pathRequests.filter(isComparable), history.delayMs);
+    // The map keeps its keys in the order of their last use, and the least recently used ones are dropped.
+    history.series.delete(key);
+    history.series.set(key, series);
+  }
 };
 
 /** Adds the requests of one interval. Intervals must be added in the order of their times, which are ms. */
-export const addRequests = (history: RequestHistory, atMs: number, all: readonly RequestCount[]): void => {
-  if (all.length === 0) return;
+export const addRequests = (
+  history: RequestHistory,
+  atMs: number,
+  allRequests: readonly RequestCount[],
+): void => {
+  if (allRequests.length === 0) return;
   const { requests = [], single = [] } = Object.groupBy(
-    all.map((one) => withRelativeSlowness(history.durations, one, atMs)),
-    (request) => (concernsSingleClient(history, atMs, request, all) ? 'single' : 'requests'),
+    allRequests.map((one) => withRelativeSlowness(history.durations, one, atMs)),
+    (request) => (concernsSingleClient(history, atMs, request, allRequests) ? 'single' : 'requests'),
   );
   const ofSingleClient = countOf(
     single.filter(({ path, outcome }) => isServerError(outcome) || hasEverWorked(history, path)),
   );
   history.firstMs ||= atMs;
   history.recent = [...history.recent.slice(1 - INTERVALS_KEPT), { atMs, requests, ofSingleClient }];
-  const add = (path: string, own: readonly RequestCount[]): void => {
-    for (const counts of ['errors', 'rejections', 'delays'] as const) {
-      const key = `${counts} ${path}`;
-      const series = history.series.get(key) ?? { path, counts, usual: { good: 0, bad: 0 }, recent: [] };
-      // A path that has never been fast, such as a long poll, does not slow down the whole site.
-      const isComparable = (one: RequestCount): boolean =>
-        path !== '' || one.outcome !== 'slow' || usualMsOf(history.durations, one.path) !== undefined;
-      addToSeries(series, atMs, own.filter(isComparable), history.delayMs);
-      // The map keeps its keys in the order of their last use, and the least recently used ones are dropped.
-      history.series.delete(key);
-      history.series.set(key, series);
-    }
-  };
-  for (const [path, own] of Map.groupBy(requests, (one) => one.path)) {
+  for (const [path, pathRequests] of Map.groupBy(requests, (one) => one.path)) {
     // Scanners ask for thousands of paths that have never existed.
-    const isUnknown = own.every(({ outcome }) => outcome.startsWith('4'));
-    if (!isUnknown || hasEverWorked(history, path)) add(path, own);
+    const isAlwaysRejected = pathRequests.every(({ outcome }) => outcome.startsWith('4'));
+    if (!isAlwaysRejected || hasEverWorked(history, path)) addToPath(history, atMs, path, pathRequests);
   }
-  add(
-    '',
-    requests.filter(({ path }) => hasEverWorked(history, path)),
-  );
+  const knownPathRequests = requests.filter(({ path }) => hasEverWorked(history, path));
+  addToPath(history, atMs, '', knownPathRequests);
   for (const key of [...history.series.keys()].slice(0, -SERIES_MAX)) history.series.delete(key);
 };
 
 const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFailure[] =>
   [...history.series.values()]
     .flatMap((series): RequestFailure | [] => {
-      const { path, run, counts } = series;
+      const { path, run, category } = series;
       if (run === undefined || hasExpired(run, nowMs - history.delayMs)) return [];
-      const standing = standingOf(series, run, history.firstMs);
+      const status = classifyRun(series, run, history.firstMs);
       const isWorthReporting =
-        standing === 'suspected'
+        status === 'suspected'
           ? surpriseOf(series, run) >= SURPRISE.suspected
-          : standing === 'new' || counts === 'errors';
+          : status === 'new' || category === 'errors';
       const times = {
         sinceMs: run.sinceMs,
         lastMs: run.lastBadMs,
@@ -316,7 +362,7 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
             outcome: commonestOutcome(run),
             count: Math.round(run.bad),
             ...times,
-            standing,
+            standing: status,
             isSurprising,
             ...(path !== '' && !hasEverWorked(history, path) && { hasNeverWorked: true }),
           }
@@ -327,14 +373,14 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
 
 const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraffic['silence'] => {
   const sinceMs = recent.at(-1)?.atMs ?? 0;
-  const steady = recent.filter(({ atMs }) => sinceMs - atMs < RATE_WINDOW_MS);
-  const perSecond = countOf(steady.flatMap(({ requests }) => requests)) / (RATE_WINDOW_MS / 1000);
+  const lastIntervals = recent.filter(({ atMs }) => sinceMs - atMs < RATE_WINDOW_MS);
+  const perSecond = countOf(lastIntervals.flatMap(({ requests }) => requests)) / (RATE_WINDOW_MS / 1000);
   const silentMs = nowMs - sinceMs;
-  const wasSteady = steady.length >= RATE_WINDOW_MS / INTERVAL_MS - 1;
+  const wasSteady = lastIntervals.length >= RATE_WINDOW_MS / INTERVAL_MS - 1;
   const wasExpected = wasSteady && (silentMs / 1000) * perSecond >= SILENCE.requests;
   // Requests that have failed may now hang, so their silence is no recovery.
   const endsOutage = [...series.values()].some(
-    (one) => one.run?.lastBadMs === sinceMs && standingOf(one, one.run) === 'new',
+    (one) => one.run?.lastBadMs === sinceMs && classifyRun(one, one.run) === 'new',
   );
   const isSilent = silentMs >= SILENCE.leastMs && silentMs < SILENCE.mostMs;
   return isSilent && (wasExpected || endsOutage) ? { sinceMs, perSecond } : undefined;
@@ -356,18 +402,18 @@ const pathTraffic = (
   history: RequestHistory,
   { inWindow, windowMs, latest, isError }: Windows,
 ): readonly PathTraffic[] => {
-  const named = [...Map.groupBy(inWindow, ({ path }) => path)]
+  const busiestPaths = [...Map.groupBy(inWindow, ({ path }) => path)]
     .filter(([path]) => hasEverWorked(history, path))
     .toSorted(([, one], [, other]) => countOf(other) - countOf(one))
     .slice(0, PATHS_REPORTED)
     .map(([path]) => path);
-  const nameOf = ({ path }: RequestCount): string => (named.includes(path) ? path : '');
+  const nameOf = ({ path }: RequestCount): string => (busiestPaths.includes(path) ? path : '');
   const latestByPath = Map.groupBy(latest, nameOf);
-  return [...Map.groupBy(inWindow, nameOf)].map(([path, all]) => {
-    const requests = latestByPath.get(path) ?? all;
+  return [...Map.groupBy(inWindow, nameOf)].map(([path, pathRequests]) => {
+    const requests = latestByPath.get(path) ?? pathRequests;
     return {
       path,
-      perSecond: Number((countOf(all) / (windowMs / 1000)).toPrecision(2)),
+      perSecond: Number((countOf(pathRequests) / (windowMs / 1000)).toPrecision(2)),
       errorShare: shareOf(requests, isError),
       rejectedShare: shareOf(requests, ({ outcome }) => outcome.startsWith('4')),
       p95Ms: p95Of(requests),
@@ -375,28 +421,34 @@ const pathTraffic = (
   });
 };
 
+/** The busiest paths that succeed at present. */
+const workingPathsOf = (history: RequestHistory): string[] =>
+  [...history.series.values()]
+    .filter(({ path, category, run, hasWorked }) => path && category === 'errors' && !run && hasWorked)
+    .filter(({ usual }) => usual.good > usual.bad)
+    .toSorted((one, other) => other.usual.good - one.usual.good)
+    .slice(0, PATHS_REPORTED)
+    .map(({ path }) => path);
+
+/** Sums up the unit's recent traffic: its rate, its shares of failures, its durations and its failing paths. */
 export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraffic, 'unit'> => {
   // The log says nothing yet about the time after this.
   const knownUntilMs = Math.max(nowMs - history.delayMs, history.recent.at(-1)?.atMs ?? 0);
   const intervalsSince = (fromMs: number) => history.recent.filter(({ atMs }) => atMs > fromMs);
-  const since = (fromMs: number) => intervalsSince(fromMs).flatMap(({ requests }) => requests);
+  const requestsSince = (fromMs: number) => intervalsSince(fromMs).flatMap(({ requests }) => requests);
   const failures = failuresOf(history, nowMs);
-  const faults = failures.filter(({ standing }) => standing === 'new');
+  const outages = failures.filter(({ standing }) => standing === 'new');
   const hasFailed = ({ path, outcome }: RequestCount): boolean =>
-    isServerError(outcome) || faults.some((one) => one.outcome === outcome && ['', path].includes(one.path));
+    isServerError(outcome) || outages.some((one) => one.outcome === outcome && ['', path].includes(one.path));
   const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);
   // The share describes the outage, so the requests before its beginning are left out.
-  const onsetMs = faults.length === 0 ? 0 : Math.min(...faults.map(({ sinceMs }) => sinceMs));
-  const latest = since(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
+  const onsetMs = outages.length === 0 ? 0 : Math.min(...outages.map(({ sinceMs }) => sinceMs));
+  const latest = requestsSince(Math.max(onsetMs - 1, (history.recent.at(-1)?.atMs ?? 0) - RATE_WINDOW_MS));
   const windowMs = Math.min(RATE_WINDOW_MS, knownUntilMs - (history.firstMs ?? 0) + INTERVAL_MS);
   const ofSingleClient = sum(intervalsSince(knownUntilMs - RATE_WINDOW_MS).map((one) => one.ofSingleClient));
-  const inWindow = since(knownUntilMs - RATE_WINDOW_MS);
+  const inWindow = requestsSince(knownUntilMs - RATE_WINDOW_MS);
   const windowCount = countOf(inWindow) + ofSingleClient;
   const perSecond = windowCount / (windowMs / 1000);
-  const working = [...history.series.values()]
-    .filter(({ path, counts, run, hasWorked }) => path && counts === 'errors' && !run && hasWorked)
-    .filter(({ usual }) => usual.good > usual.bad)
-    .toSorted((one, other) => other.usual.good - one.usual.good);
   return {
     atMs: nowMs,
     perSecond: Number(perSecond.toPrecision(2)),
@@ -405,7 +457,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
     p95Ms: p95Of(latest),
     paths: pathTraffic(history, { inWindow, windowMs, latest, isError }),
     failures,
-    workingPaths: working.slice(0, PATHS_REPORTED).map(({ path }) => path),
+    workingPaths: workingPathsOf(history),
     durations: durationsOf(history.durations, latest.filter(isSuccess)),
     silence: silenceOf(history, knownUntilMs),
     ...(ofSingleClient > 0 && { singleClientShare: Number((ofSingleClient / windowCount).toPrecision(2)) }),

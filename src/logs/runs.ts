@@ -28,10 +28,10 @@ const WORKED_MS = 60_000;
 export const workedMs = (unit: UnitFacts): number => {
   const { activeEnterMs, activeExitMs, inactiveExitMs = 0, inactiveEnterMs } = unit;
   if (hitStartLimit(unit) || activeEnterMs === undefined || activeExitMs === undefined) return 0;
-  const isOlder =
+  const areTimesOfOlderRun =
     (hasFailed(unit) && inactiveExitMs > activeExitMs) ||
     (inactiveEnterMs ?? activeExitMs) - activeExitMs >= WORKED_MS;
-  return isOlder ? 0 : Math.max(0, activeExitMs - activeEnterMs);
+  return areTimesOfOlderRun ? 0 : Math.max(0, activeExitMs - activeEnterMs);
 };
 
 /** Whether the last run counts as a successful start. `NRestarts` cannot show that: it also counts runs that worked. */
@@ -43,21 +43,24 @@ export const hasWorked = (unit: UnitFacts): boolean => workedMs(unit) >= WORKED_
  * that fails repeatedly would come and go.
  */
 export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
-  const newest = unit.invocation ?? lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
-  const before = lines.findLast(
-    ({ invocation }) => invocation !== undefined && invocation !== newest,
+  const newestRun =
+    unit.invocation ?? lines.findLast(({ invocation }) => invocation !== undefined)?.invocation;
+  const previousRun = lines.findLast(
+    ({ invocation }) => invocation !== undefined && invocation !== newestRun,
   )?.invocation;
-  if (isActivating(unit) && !isInRestartDelay(unit)) return before;
-  const hasEnd = (run: string | undefined): boolean =>
+  if (isActivating(unit) && !isInRestartDelay(unit)) return previousRun;
+  const hasLoggedFailure = (run: string | undefined): boolean =>
     lines.some(
       ({ from, invocation, priority }) =>
         from === 'systemd' && invocation !== undefined && invocation === run && priority <= WARNING,
     );
-  return !hasEnd(newest) && hasEnd(before) && !hasWorked(unit) ? before : newest;
+  return !hasLoggedFailure(newestRun) && hasLoggedFailure(previousRun) && !hasWorked(unit)
+    ? previousRun
+    : newestRun;
 };
 
 /** systemd's message for a process that exited with an error, as opposed to one that was killed. */
-const GAVE_UP = /Failed with result '(?:exit-code|core-dump|protocol)'/u;
+const EXITED_WITH_ERROR = /Failed with result '(?:exit-code|core-dump|protocol)'/u;
 
 /**
  * Whether the unit's processes ended by themselves, or systemd could not start them. Only then does the log say why.
@@ -66,9 +69,9 @@ export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
   if (hasGivenUp(unit)) return true;
   // At each start, systemd resets the result of the run before, which then remains only in the log.
   const run = failedRun(unit, lines);
-  const isEnd = ({ from, invocation, text }: LogLine) =>
-    from === 'systemd' && invocation === run && GAVE_UP.test(text);
-  return hasSucceeded(unit) && lines.some(isEnd);
+  const isExitLine = ({ from, invocation, text }: LogLine) =>
+    from === 'systemd' && invocation === run && EXITED_WITH_ERROR.test(text);
+  return hasSucceeded(unit) && lines.some(isExitLine);
 };
 
 /** The messages that systemd logs at every failure, whatever the reason. */
@@ -79,13 +82,13 @@ const GENERIC_FAILURE = /Failed with result|Failed to start|Failed to (?:run|spa
  * never executed. Otherwise systemd's lines add nothing to the unit's state.
  */
 export const recordsOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
-  const failed = failedRun(unit, lines);
-  const ofRun = lines.filter(
+  const failedInvocation = failedRun(unit, lines);
+  const runLines = lines.filter(
     ({ from, invocation, text }) =>
-      (failed === undefined || invocation === failed) &&
+      (failedInvocation === undefined || invocation === failedInvocation) &&
       (from === 'unit' || (failedBeforeProgram(unit) && !GENERIC_FAILURE.test(text))),
   );
-  return recordsOf(ofRun);
+  return recordsOf(runLines);
 };
 
 /** A process logs its fatal error shortly before it exits. */
@@ -96,17 +99,17 @@ const RECENT_MS = 30_000;
 
 /** The last records of the failed run. Old records count after a timeout, because a hung unit is killed much later. */
 export const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
-  const all = recordsOfFailure(unit, lines);
-  const last = all.at(-1);
-  const tail = all.filter(
-    ({ atMs }, at) => at >= all.length - LAST_RECORDS || atMs > (last?.atMs ?? 0) - LAST_MS,
+  const records = recordsOfFailure(unit, lines);
+  const last = records.at(-1);
+  const tail = records.filter(
+    ({ atMs }, index) => index >= records.length - LAST_RECORDS || atMs > (last?.atMs ?? 0) - LAST_MS,
   );
-  const end = lines.find(
+  const exitLine = lines.find(
     ({ from, invocation, text }) =>
       from === 'systemd' && invocation === last?.invocation && text.includes('Main process exited'),
   );
-  if (end === undefined || !hasWorked(unit) || hasTimedOut(unit)) return tail;
-  return tail.filter(({ atMs }) => atMs > end.atMs - RECENT_MS);
+  if (exitLine === undefined || !hasWorked(unit) || hasTimedOut(unit)) return tail;
+  return tail.filter(({ atMs }) => atMs > exitLine.atMs - RECENT_MS);
 };
 
 /** InvocationIDs by unit. */

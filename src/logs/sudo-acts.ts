@@ -35,8 +35,8 @@ export type NodeTime = {
 };
 
 const MAX_LINE = 8192;
-const MAX_WORDS = 40;
-const MAX_ACTS = 100;
+const MAX_ARGS = 40;
+const MAX_COMMANDS = 100;
 
 const USER = /^[A-Za-z0-9_][\w.@+\\-]{0,31}\$?$/u;
 const KEYS: readonly string[] = ['HOST', 'TTY', 'CHROOT', 'PWD', 'TSID', 'USER', 'GROUP', 'ENV', 'COMMAND'];
@@ -91,10 +91,10 @@ const TAKES_VALUE =
   /^(?:-[stpon]|--(?:signal|kill-whom?|job-mode|type|state|property|output|lines|message|what))$/u;
 
 /** With these options the command concerns another system, or changes nothing. */
-const ELSEWHERE =
+const NO_LOCAL_EFFECT =
   /^(?:-[HM]|--(?:host|machine|user|global|root|image|dry-run|help|version)(?:=|$)|-h$|--show-transaction)/u;
 
-const unitOf = (word: string): string => (SUFFIX.test(word) || word.endsWith('*') ? word : `${word}.service`);
+const unitOf = (arg: string): string => (SUFFIX.test(arg) || arg.endsWith('*') ? arg : `${arg}.service`);
 
 type ParsedCommand = Pick<SudoAct, 'words' | 'verb' | 'units'>;
 
@@ -102,23 +102,24 @@ type ParsedCommand = Pick<SudoAct, 'words' | 'verb' | 'units'>;
 const parseCommand = (command: string): ParsedCommand | undefined => {
   const [path = '', ...args] = command.trim().split(/\s+/u);
   const program = PROGRAM.exec(path)?.[1];
-  if (program === undefined || args.length > MAX_WORDS || args.some((arg) => ELSEWHERE.test(arg))) return;
-  const words = [program, ...args];
-  if (program !== 'systemctl') return { words, verb: program, units: [] };
-  const plain: string[] = [];
-  for (let at = 0; at < args.length; at += 1) {
-    const arg = args[at] ?? '';
-    if (TAKES_VALUE.test(arg)) at += 1;
-    else if (!arg.startsWith('-')) plain.push(arg);
+  if (program === undefined || args.length > MAX_ARGS || args.some((arg) => NO_LOCAL_EFFECT.test(arg)))
+    return;
+  const argv = [program, ...args];
+  if (program !== 'systemctl') return { words: argv, verb: program, units: [] };
+  const operands: string[] = [];
+  for (let index = 0; index < args.length; index += 1) {
+    const arg = args[index] ?? '';
+    if (TAKES_VALUE.test(arg)) index += 1;
+    else if (!arg.startsWith('-')) operands.push(arg);
   }
-  const [verb = '', ...named] = plain;
-  if (Object.hasOwn(NODE_VERBS, verb)) return { words, verb, units: [] };
-  if (!Object.hasOwn(UNIT_VERBS, verb) || named.some((arg) => !UNIT.test(arg))) return;
+  const [verb = '', ...unitArgs] = operands;
+  if (Object.hasOwn(NODE_VERBS, verb)) return { words: argv, verb, units: [] };
+  if (!Object.hasOwn(UNIT_VERBS, verb) || unitArgs.some((arg) => !UNIT.test(arg))) return;
   // Of these verbs only `reset-failed` works without a unit: it then resets all.
-  if (named.length === 0 && verb !== 'reset-failed') return;
-  const isVague = named.some((arg) => /[?[\]!]|\*[^*]*\*/u.test(arg));
+  if (unitArgs.length === 0 && verb !== 'reset-failed') return;
+  const hasComplexPattern = unitArgs.some((arg) => /[?[\]!]|\*[^*]*\*/u.test(arg));
   const resumes = verb === 'kill' && args.some((arg) => /^(?:-s|--signal=)?(?:SIG)?CONT$/u.test(arg));
-  return { words, verb: resumes ? 'thaw' : verb, units: isVague ? [] : named.map(unitOf) };
+  return { words: argv, verb: resumes ? 'thaw' : verb, units: hasComplexPattern ? [] : unitArgs.map(unitOf) };
 };
 
 /** Whether this command, without its path, starts or stops something. */
@@ -131,14 +132,14 @@ export const isSudoAct = (command: string): boolean => parseCommand(`/${command}
  */
 const sudoCallIn = (message: string) => {
   if (message.length > MAX_LINE) return;
-  const [, user = '', rest = ''] = /^\s*(\S+) : {1,2}([A-Z]+=.*)$/u.exec(message) ?? [];
+  const [, user = '', fieldsText = ''] = /^\s*(\S+) : {1,2}([A-Z]+=.*)$/u.exec(message) ?? [];
   if (!USER.test(user)) return;
   const fields = new Map<string, string>();
-  for (const part of rest.split(' ; ')) {
-    const at = part.indexOf('=');
-    const key = part.slice(0, Math.max(0, at));
+  for (const part of fieldsText.split(' ; ')) {
+    const equalsIndex = part.indexOf('=');
+    const key = part.slice(0, Math.max(0, equalsIndex));
     if (!KEYS.includes(key) || fields.has(key) || fields.has('COMMAND')) return;
-    fields.set(key, part.slice(at + 1));
+    fields.set(key, part.slice(equalsIndex + 1));
   }
   const command = fields.get('COMMAND');
   if (command === undefined || fields.has('CHROOT')) return;
@@ -148,14 +149,14 @@ const sudoCallIn = (message: string) => {
 type Records = readonly JournalRecord[];
 
 /** The call that a record claims to be, with the user id of its writer; undefined for any other record. */
-const claimIn = ({ fields: { SYSLOG_IDENTIFIER, MESSAGE, _UID } }: JournalRecord) => {
+const claimedCallIn = ({ fields: { SYSLOG_IDENTIFIER, MESSAGE, _UID } }: JournalRecord) => {
   const call = SYSLOG_IDENTIFIER === 'sudo' && typeof MESSAGE === 'string' ? sudoCallIn(MESSAGE) : undefined;
   return call && { ...call, uid: numberOf(_UID, 0xffff_ffff) };
 };
 
 /** The user ids, other than root's, that wrote calls of sudo. */
 export const sudoWriterIds = (records: Records): readonly string[] =>
-  [...new Set(records.flatMap((record) => claimIn(record)?.uid || []))].map(String);
+  [...new Set(records.flatMap((record) => claimedCallIn(record)?.uid || []))].map(String);
 
 /**
  * Drops the calls of sudo that neither root nor the named account wrote: any account may write any line. Only `_UID`
@@ -165,7 +166,7 @@ export const sudoWriterIds = (records: Records): readonly string[] =>
 export const withoutForgedSudo = (records: Records, passwd: string): Records => {
   const accounts = passwd.split('\n').map((line) => line.split(':'));
   return records.filter((record) => {
-    const claim = claimIn(record);
+    const claim = claimedCallIn(record);
     if (claim === undefined || claim.uid === 0) return true;
     return accounts.some(([name, , uid]) => name === claim.user && uid === `${claim.uid}`);
   });
@@ -179,7 +180,7 @@ export const parseSudoCalls = (records: Records, time?: NodeTime) =>
     const { fields, atMs, monotonicUs, boot } = record;
     // sudo logs through syslog. This drops a script's `logger -t sudo`; `withoutForgedSudo` handles deliberate forgery.
     const isFromSudo = fields._COMM === undefined || WRITERS.some((name) => name === fields._COMM);
-    const call = isFromSudo && fields._TRANSPORT !== 'stdout' && claimIn(record);
+    const call = isFromSudo && fields._TRANSPORT !== 'stdout' && claimedCallIn(record);
     const isThisBoot = time !== undefined && monotonicUs !== undefined && boot === time.boot;
     const ourMs = isThisBoot ? ourTimeAt(time.readings, Math.floor(monotonicUs / 1000)) : undefined;
     return call ? { ...call, atMs: ourMs ?? atMs } : [];
@@ -192,14 +193,14 @@ export const parseSudoActs = (records: Records, node: NodeName, time?: NodeTime)
       const parsed = isAsRoot && parseCommand(command);
       return parsed ? { node, atMs, user, ...parsed } : [];
     })
-    .slice(0, MAX_ACTS);
+    .slice(0, MAX_COMMANDS);
 
 /** True when `name` matches one of the units; it may contain one `*`. */
 export const namesUnit = (name: string, units: readonly UnitName[]): boolean => {
-  const [before = '', after] = name.split('*');
+  const [prefix = '', suffix] = name.split('*');
   return units.some((unit) =>
-    after === undefined
+    suffix === undefined
       ? unit === name
-      : unit.length >= before.length + after.length && unit.startsWith(before) && unit.endsWith(after),
+      : unit.length >= prefix.length + suffix.length && unit.startsWith(prefix) && unit.endsWith(suffix),
   );
 };

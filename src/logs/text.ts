@@ -26,9 +26,9 @@ const LOGFMT_PAIR = /([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)(?:"|$)|(\S*))(?: +|$)/guy;
 const logfmtFields = (text: string): Fields => {
   const pairs = [...text.matchAll(LOGFMT_PAIR)];
   if (pairs.reduce((length, [pair]) => length + pair.length, 0) < text.length) return [];
-  return pairs.map(([, name = '', quoted, plain]) => [
+  return pairs.map(([, name = '', quoted, unquoted]) => [
     name,
-    quoted?.replaceAll(/\\(["\\])/gu, '$1') ?? plain,
+    quoted?.replaceAll(/\\(["\\])/gu, '$1') ?? unquoted,
   ]);
 };
 
@@ -39,11 +39,14 @@ const withMessageFirst = (text: string): string => {
   const [, level] = fields.find(([name]) => /^(?:level|lvl|severity)/iu.test(name)) ?? [];
   const levelName = typeof level === 'string' ? level : '';
   const label = typeof level === 'number' ? priorityLabel(levelOf(text) ?? INFO) : levelName;
-  const others = fields
+  const otherFields = fields
     .filter((field) => field !== message && !HIDDEN_FIELD.test(field[0]))
     .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`);
   // JSON's escapes may stand for control characters.
-  return sanitiseLine(`${label.toUpperCase()} ${message[1]}  ${others.join(' ')}`.trim(), 2 * text.length);
+  return sanitiseLine(
+    `${label.toUpperCase()} ${message[1]}  ${otherFields.join(' ')}`.trim(),
+    2 * text.length,
+  );
 };
 
 /**
@@ -72,8 +75,8 @@ export const rowLine = (row: LogRow): string => {
   if (row.kind === 'mark') return `-- ${markText(row.node, row.mark)} --`;
   const { atMs, unit, priority, text, from } = row.line;
   const level = priority <= WARNING ? ` ${priorityLabel(priority)}:` : '';
-  const by = from === 'systemd' ? ' systemd:' : '';
-  return `${new Date(atMs).toISOString()} ${row.node} ${unit}${level}${by} ${text}`;
+  const writer = from === 'systemd' ? ' systemd:' : '';
+  return `${new Date(atMs).toISOString()} ${row.node} ${unit}${level}${writer} ${text}`;
 };
 
 /** The quoted request line of the common log format and of HAProxy's. */

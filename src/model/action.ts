@@ -1,4 +1,7 @@
-/** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
+/**
+ * The schemas of an action, which is one change that an operator makes on one node, such as the restart of a unit. Its
+ * plan says what would run, which units it affects and why it may be refused, and the action adds how it ended.
+ */
 
 import * as z from 'zod';
 import { ACTION_OUTCOMES, ALL_VERBS, type Verb } from './actions/verbs.ts';
@@ -7,14 +10,14 @@ import { mapOf, type Shape, targetSchema } from './schema.ts';
 
 export type { Verb };
 
-const units = z.array(z.string());
+const unitNames = z.array(z.string());
 const number = z.number();
-const maybe = number.optional();
+const optionalNumber = number.optional();
 
 /** The target of an action. A first-boot step goes by its short name; a node means everything that runs there. */
 export type ActionTarget = Shape<typeof targetSchema>;
 
-const ownCommandSchema = z.object({
+const customCommandSchema = z.object({
   name: z.string(),
   /** Empty if the command applies to whole nodes. */
   services: z.array(z.string()),
@@ -26,18 +29,18 @@ const ownCommandSchema = z.object({
   timeoutMs: z.number(),
   /**
    * The shell command line of an ad hoc command, which the operator has typed in the console. Such a command is tied to
-   * no unit, runs on all its nodes at once, and is judged by its exit code alone.
+   * no unit, runs on all its nodes at once, and is evaluated by its exit code alone.
    */
   adHocLine: z.string().optional(),
 });
 /** A command that the operator has defined in the configuration, or has typed. */
-export type OwnCommand = Shape<typeof ownCommandSchema>;
+export type OwnCommand = Shape<typeof customCommandSchema>;
 
 export const requestSchema = z.object({
   verb: z.enum(ALL_VERBS),
   target: targetSchema,
   /** The user-defined command that the verb `run` runs. */
-  own: ownCommandSchema.optional(),
+  own: customCommandSchema.optional(),
 });
 export type ActionRequest = Shape<typeof requestSchema>;
 
@@ -62,9 +65,9 @@ const leftDownSchema = z.object({ unit: z.string(), why: z.string() });
 /** A unit that is down and that the action does not start, with the reason: "failed, exit 3". */
 export type LeftDown = Shape<typeof leftDownSchema>;
 
-const skippedSchema = z.object({ unit: z.string(), condition: z.string() });
+const skippedUnitSchema = z.object({ unit: z.string(), condition: z.string() });
 /** A unit that systemd would not start now, with the reason: "ConditionPathExists=/etc/iam.yaml". */
-export type Skipped = Shape<typeof skippedSchema>;
+export type Skipped = Shape<typeof skippedUnitSchema>;
 
 const pendingJobSchema = z.object({
   unit: z.string(),
@@ -106,7 +109,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
  */
 export type Risk = Shape<typeof riskSchema>;
 
-const turnSchema = z.object({ ...requestSchema.shape, id: z.string() });
+const precedingActionSchema = z.object({ ...requestSchema.shape, id: z.string() });
 
 const foreignActionSchema = z.object({
   ...requestSchema.shape,
@@ -126,7 +129,7 @@ export const planSchema = z.object({
   /** The first of `units`; if there are none, the target that the node boots to. */
   unit: z.string(),
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
-  units,
+  units: unitNames,
   /** Everything that the action changes, and why that is safe or not. Older recordings lack this list. */
   changes: z.array(assessedChangeSchema).default([]),
   /** The commands that run on the node in order, each as an unquoted argv: ['sudo', '-n', 'systemctl', …]. */
@@ -134,16 +137,16 @@ export const planSchema = z.object({
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
   commandLines: z.array(z.string()),
   /** Units that stop with `units` because they require them, nearest first; after a restart they start again. */
-  takesAlong: units,
+  takesAlong: unitNames,
   /** Stopped units that require `units`; a restart or a start leaves them stopped. */
-  leavesStopped: units,
+  leavesStopped: unitNames,
   /** Units that are down and start besides `units`: everything that a bring-up starts, or what a start pulls in. */
-  starts: units,
+  starts: unitNames,
   /** The queued or running systemd jobs on any of the units above. */
   pending: z.array(pendingJobSchema),
   leftDown: z.array(leftDownSchema),
   /** Units whose start systemd would skip. A restart stops them all the same. Absent if there are none. */
-  skips: z.array(skippedSchema).optional(),
+  skips: z.array(skippedUnitSchema).optional(),
   /**
    * Consequences that cannot be proved harmless, one sentence each; absent if there are none. Any hazard requires a
    * typed confirmation. A sentence must not change while its hazard lasts, so it contains no age and no count.
@@ -162,7 +165,7 @@ export const planSchema = z.object({
   typed: z.string().optional(),
   risk: riskSchema.optional(),
   /** Actions that must end before this one begins, as the forecasts above assume; absent if there are none. */
-  behind: z.array(turnSchema).optional(),
+  behind: z.array(precedingActionSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
   beside: z.array(foreignActionSchema).optional(),
 });
@@ -176,14 +179,14 @@ const outcomeSchema = z.enum(ACTION_OUTCOMES);
 /** How an action ended. `succeeded` needs an active unit whose health check passes and stays so. */
 export type ActionOutcome = Shape<typeof outcomeSchema>;
 
-const partSchema = z.object({
+const rolloutPartSchema = z.object({
   rollout: z.string(),
   /** Counted from 1. */
   step: number,
   of: number,
 });
 /** The position of an action in its rollout. */
-export type RolloutPart = Shape<typeof partSchema>;
+export type RolloutPart = Shape<typeof rolloutPartSchema>;
 
 export const actionSchema = z.object({
   id: z.string(),
@@ -191,10 +194,10 @@ export const actionSchema = z.object({
   /** The operator of the other console that sent the action; absent for the actions of this console. */
   from: z.string().optional(),
   /** Absent if the action is the only step of its rollout. */
-  part: partSchema.optional(),
+  part: rolloutPartSchema.optional(),
   phase: phaseSchema,
   startedAtMs: number,
-  endedAtMs: maybe,
+  endedAtMs: optionalNumber,
   outcome: outcomeSchema.optional(),
   /** The command has returned and left systemd no job, except that of a timer; only the result is still tracked. */
   hasReturned: z.literal(true).optional(),

@@ -1,4 +1,4 @@
-/** The current processes and I/O of a node. They are read only while on screen, and are never judged or recorded. */
+/** The current processes and I/O of a node. They are read only while on screen, and are never evaluated or recorded. */
 
 import type { NodeName } from './inventory.ts';
 

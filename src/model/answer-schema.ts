@@ -1,8 +1,8 @@
-/** Defines the answer to a health check. Import its types from checks/kinds.ts, which does not load zod. */
+/** Defines the response to a health check. Import its types from checks/kinds.ts, which does not load zod. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
-const text = {
+const bodyKeys = {
   /** An HTTP body is truncated to BODY_KEPT_CHARS characters, and the truncation is marked. */
   body: z.string(),
   /** The check's fields by name. For HTTP, the other top-level scalars of a JSON object are included. */
@@ -23,12 +23,12 @@ export const answerSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('http'),
     status: z.number(),
-    ...text,
+    ...bodyKeys,
     quote: z.string().optional(),
     servers: z.array(serverSchema).optional(),
   }),
-  // The answer in any other protocol.
-  z.object({ kind: z.literal('text'), ...text }),
+  // The response in any other protocol.
+  z.object({ kind: z.literal('text'), ...bodyKeys }),
   z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),
   // `isListed`: no connection was made this time, but the node reports that the port still listens.
   z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),
@@ -37,5 +37,5 @@ export const answerSchema = z.discriminatedUnion('kind', [
     state: z.enum(['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']),
   }),
 ]);
-/** The answer, whether or not it was the expected one. All text is sanitised and bounded. */
+/** The response, whether or not it was the expected one. All text is sanitised and bounded. */
 export type Answer = Shape<typeof answerSchema>;

@@ -1,4 +1,7 @@
-/** Lists the facts of which only each node's latest answer is kept. They are all folded and recorded the same way. */
+/**
+ * Lists the collectors of which only each node's latest result is kept. A collector is a task that reads one subject
+ * from a node. These results are all merged into the facts and recorded in the same way.
+ */
 import type { NodeName } from './inventory.ts';
 import type { NodeAnswers } from './observation.ts';
 
@@ -12,7 +15,7 @@ export type LatestAnswers = {
 const always = (): boolean => true;
 
 /** Whether a new answer replaces the previous one. */
-export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Name]) => boolean } = {
+export const REPLACES: { readonly [Name in AnswerName]: (result: NodeAnswers[Name]) => boolean } = {
   relations: always,
   unitSettings: always,
   shutdown: always,
@@ -46,5 +49,5 @@ export const mapAnswers = (make: (name: AnswerName) => ReadonlyMap<NodeName, unk
   Object.fromEntries(ANSWER_NAMES.map((name) => [name, make(name)])) as LatestAnswers;
 
 /** Whether the node was asked for the contents of its units, and did not answer. */
-export const isFailedReading = (answer: NodeAnswers['unitContents'] | undefined): boolean =>
-  answer !== undefined && answer.units === undefined;
+export const isFailedReading = (result: NodeAnswers['unitContents'] | undefined): boolean =>
+  result !== undefined && result.units === undefined;

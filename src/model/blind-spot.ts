@@ -16,12 +16,14 @@ export type BlindSpot = Shape<typeof blindSpotSchema>;
 const REMEDY_LABEL = '. Remedy: ';
 
 /** Writes a reason and its remedy as one line, as `unanswered` has them in a topology and in known software. */
-export const withRemedyText = (why: string, remedy: string): string => `${why}${REMEDY_LABEL}${remedy}`;
+export const withRemedyText = (reason: string, remedy: string): string => `${reason}${REMEDY_LABEL}${remedy}`;
 
 /** The reverse of `withRemedyText`. A line that an operator has written may have no remedy. */
 export const splitRemedyText = (text: string): { readonly why: string; readonly remedy?: string } => {
-  const at = text.indexOf(REMEDY_LABEL);
-  return at < 0 ? { why: text } : { why: text.slice(0, at), remedy: text.slice(at + REMEDY_LABEL.length) };
+  const labelIndex = text.indexOf(REMEDY_LABEL);
+  return labelIndex < 0
+    ? { why: text }
+    : { why: text.slice(0, labelIndex), remedy: text.slice(labelIndex + REMEDY_LABEL.length) };
 };
 
 /** Makes a sentence of something that discovery has missed, such as "the port of web on node02". */

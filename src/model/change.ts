@@ -4,15 +4,15 @@ import type { Shape } from './schema.ts';
 
 const version = z.string();
 
-const at = {
+const timestamp = {
   /** By our clock, ms. */
   atMs: z.number(),
 };
 
 const changeSchema = z.discriminatedUnion('kind', [
-  z.object({ ...at, kind: z.enum(['boot', 'shutdown', 'scheduled-shutdown', 'daemon-reload']) }),
+  z.object({ ...timestamp, kind: z.enum(['boot', 'shutdown', 'scheduled-shutdown', 'daemon-reload']) }),
   z.object({
-    ...at,
+    ...timestamp,
     kind: z.literal('package'),
     name: z.string(),
     /** The old version; absent if the package was newly installed. */
@@ -21,7 +21,7 @@ const changeSchema = z.discriminatedUnion('kind', [
     to: version.optional(),
   }),
   z.object({
-    ...at,
+    ...timestamp,
     kind: z.literal('activation'),
     /** NixOS generations; 0 for a system without one, as after `nixos-rebuild test`. Absent if not known. */
     from: z.number().optional(),
@@ -31,9 +31,9 @@ const changeSchema = z.discriminatedUnion('kind', [
     /** The command with which root rolls back to the previous system; only for the last activation. */
     undo: z.string().optional(),
   }),
-  z.object({ ...at, kind: z.literal('file'), path: z.string() }),
-  z.object({ ...at, kind: z.literal('failed-reload'), unit: z.string() }),
-  z.object({ ...at, kind: z.literal('sudo'), who: z.string(), command: z.string() }),
+  z.object({ ...timestamp, kind: z.literal('file'), path: z.string() }),
+  z.object({ ...timestamp, kind: z.literal('failed-reload'), unit: z.string() }),
+  z.object({ ...timestamp, kind: z.literal('sudo'), who: z.string(), command: z.string() }),
 ]);
 export type Change = Shape<typeof changeSchema>;
 export type Activation = Extract<Change, { kind: 'activation' }>;
@@ -46,6 +46,6 @@ export const changesSchema = z.object({
   /** Oldest first. */
   changes: z.array(changeSchema),
   /** The services that were started or reloaded out of the ordinary, newest first. */
-  starts: z.array(z.object({ ...at, unit: z.string(), isReload: z.boolean() })).optional(),
+  starts: z.array(z.object({ ...timestamp, unit: z.string(), isReload: z.boolean() })).optional(),
 });
 export type Changes = Shape<typeof changesSchema>;

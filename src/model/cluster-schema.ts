@@ -1,14 +1,18 @@
-/** Schemas of the cluster state that is recorded unchanged. Import the types from cluster.ts, which loads no zod. */
+/**
+ * The schemas of those parts of the cluster state that recordings store unchanged, such as quorums and the history of
+ * checks. Import the types from cluster.ts, which does not load zod.
+ */
 import * as z from 'zod';
 import { logLineSchema } from './log.ts';
 import { MANAGER_NAMES } from './managers.ts';
-import { failureKindSchema, feedSchema, jobEndSchema, wallSchema } from './observation.ts';
+import { feedSchema, jobEndSchema, wallSchema } from './observation.ts';
+import { failureKindSchema } from './probe-result.ts';
 import { mapOf, type Shape } from './schema.ts';
 import { serviceHistorySchema } from './service-history.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();
-const maybe = number.optional();
+const optionalNumber = number.optional();
 
 export const lagSchema = z.object({
   /** How much older than usual a result may be before it counts as stale, ms. */
@@ -35,7 +39,7 @@ export const sampleSchema = z.object({
   ok: z.boolean(),
   totalMs: number,
   /** See `Phases.lateMs`. */
-  lateMs: maybe,
+  lateMs: optionalNumber,
   /** The kind of failure; absent if `ok`. */
   failure: failureKindSchema.optional(),
 });
@@ -111,9 +115,9 @@ export const quorumSchema = z.object({
   everHeld: z.boolean().optional(),
   leader: z.string().optional(),
   /** For a group whose leader is chosen externally: when it was first seen without a leader. */
-  unledSinceMs: maybe,
+  unledSinceMs: optionalNumber,
   /** When the first members were seen to start while the other hosts were unreachable, ms since our start. */
-  begunAfterMs: maybe,
+  begunAfterMs: optionalNumber,
   faults: z.array(quorumFaultSchema),
 });
 export type QuorumState = Shape<typeof quorumSchema>;
@@ -168,12 +172,12 @@ export const optionsSchema = scheduleSchema.extend({
   timeZone: z.union([z.string(), number]).optional(),
   /** For the commands in sentences: see `withClusterFlags`. */
   clusterFlags: z.string().optional(),
-  /** The observations of earlier processes, from which the first judgement of each service continues. */
+  /** The observations of earlier processes, from which the first evaluation of each service continues. */
   history: z.array(serviceHistorySchema).optional(),
   /** Absent while this process keeps up with its polls. */
   lag: lagSchema.optional(),
 });
-/** The settings of a judgement. The schedule applies to systemd snapshots, and to checks without their own. */
+/** The settings of an evaluation. The schedule applies to systemd snapshots, and to checks without their own. */
 export type JudgeOptions = Shape<typeof optionsSchema>;
 
 export const eventSchema = z.object({

@@ -1,7 +1,7 @@
 /**
- * Types for the facts collected about a cluster of systemd services, and for the judgement that is made from them. An
+ * Types for the facts collected about a cluster of systemd services, and for the evaluation that is made from them. An
  * instance is one service on one node, and a check is a probe that asks an instance whether it works. A verdict is the
- * judged health, such as `ok` or `down`. A finding is one problem, and a capability is something that users can do.
+ * evaluated health, such as `ok` or `down`. A finding is one problem, and a capability is something that users can do.
  */
 
 import type { LatestAnswers } from './answers.ts';
@@ -302,7 +302,7 @@ export type Headline = {
   readonly causes?: readonly CauseParts[];
 };
 
-/** The input of a judgement: the services (`topology`), the nodes (`inventory`), and the observations. */
+/** The input of an evaluation: the services (`topology`), the nodes (`inventory`), and the observations. */
 export type ObservedCluster = {
   readonly topology: Topology;
   readonly inventory: Inventory;
@@ -314,7 +314,7 @@ export type ObservedCluster = {
  * The health of a cluster's instances, services and nodes, as their checks and systemd show it. Detectors read this.
  */
 export type ClusterHealth = ObservedCluster & {
-  /** The time of the judgement, ms since the epoch. */
+  /** The time of the evaluation, ms since the epoch. */
   readonly atMs: number;
   readonly levels: readonly LevelState[];
   readonly services: ReadonlyMap<ServiceName, ServiceState>;
@@ -346,9 +346,9 @@ export type Cluster = ClusterHealth & {
   readonly warnings: readonly Finding[];
   /**
    * The health as the checks and systemd alone show it; absent if the findings add nothing to that. Only a later
-   * judgement may read it, through `assessmentOf`.
+   * evaluation may read it, through `assessmentOf`.
    */
   readonly assessment?: ClusterHealth;
-  /** The faults of the last minutes, by which the next judgement recognises one that recurs. */
+  /** The faults of the last minutes, by which the next evaluation recognises one that recurs. */
   readonly series: readonly FaultSeries[];
 };

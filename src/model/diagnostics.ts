@@ -2,9 +2,9 @@
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
-const connectionSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
+const connectResultSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
 /** The result of a connection attempt. */
-export type Connection = Shape<typeof connectionSchema>;
+export type Connection = Shape<typeof connectResultSchema>;
 
 const socketSchema = z.object({
   port: z.number(),
@@ -19,8 +19,8 @@ const socketSchema = z.object({
 });
 export type Socket = Shape<typeof socketSchema>;
 
-const useSchema = z.object({ used: z.number(), limit: z.number() });
-export type LimitUse = Shape<typeof useSchema>;
+const limitUseSchema = z.object({ used: z.number(), limit: z.number() });
+export type LimitUse = Shape<typeof limitUseSchema>;
 
 /** The diagnostics of one failing instance. Absent fields could not be read. */
 const unitDiagnosticsSchema = z.object({
@@ -33,11 +33,11 @@ const unitDiagnosticsSchema = z.object({
   sockets: z.array(socketSchema).optional(),
   /** Another port on which the unit listens, if nothing listens on its configured ports. */
   otherPort: z.number().optional(),
-  tasks: useSchema.optional(),
-  files: useSchema.optional(),
+  tasks: limitUseSchema.optional(),
+  files: limitUseSchema.optional(),
   /** Connection attempts from the node to the instance's own ports, to its peers, and to its dependencies. */
   tries: z.array(
-    z.object({ service: z.string(), node: z.string(), port: z.number(), end: connectionSchema }),
+    z.object({ service: z.string(), node: z.string(), port: z.number(), end: connectResultSchema }),
   ),
 });
 export type UnitDiagnostics = Shape<typeof unitDiagnosticsSchema>;

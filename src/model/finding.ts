@@ -42,13 +42,11 @@ export const subjectWord = (subject: Subject): string =>
 export const subjectNode = (subject: Subject): NodeName | undefined =>
   subject.kind === 'service' ? undefined : subject.node;
 
-export const isSameSubject = (one: Subject, other: Subject): boolean =>
-  one.kind === other.kind &&
-  subjectNode(one) === subjectNode(other) &&
-  subjectWord(one) === subjectWord(other);
+export const isSameSubject = (a: Subject, b: Subject): boolean =>
+  a.kind === b.kind && subjectNode(a) === subjectNode(b) && subjectWord(a) === subjectWord(b);
 
 export const hasSubject = ({ subjects }: Pick<Finding, 'subjects'>, subject: Subject): boolean =>
-  subjects.some((one) => isSameSubject(one, subject));
+  subjects.some((candidate) => isSameSubject(candidate, subject));
 
 /** Whether the subject has a recurring fault. This is also true between two episodes, while it looks healthy. */
 export const hasRecurringCause = (

@@ -4,7 +4,7 @@ import type { Shape } from './schema.ts';
 import type { ServiceName } from './topology.ts';
 
 const number = z.number();
-const maybe = number.optional();
+const optionalNumber = number.optional();
 
 const fileSystemSchema = z.object({
   /** The mount points, the original one first. The others are bind mounts. */
@@ -13,9 +13,9 @@ const fileSystemSchema = z.object({
   /** The space that is available to unprivileged processes. */
   freeKib: number,
   /** The rest of the size is reserved for root. Older recordings lack this field. */
-  usedKib: maybe,
+  usedKib: optionalNumber,
   /** Absent where the file system has no fixed number of inodes. */
-  freeInodes: maybe,
+  freeInodes: optionalNumber,
   isReadOnly: z.literal(true).optional(),
   /** The file system was mounted read-only on purpose, so that this alone is no fault. */
   isChosen: z.literal(true).optional(),
@@ -34,18 +34,18 @@ export const hostSchema = z.object({
   memoryKib: z.object({ total: number, available: number }).optional(),
   swapKib: z.object({ total: number, free: number }).optional(),
   /** Processes that ran or waited to run, averaged over the last minute. */
-  load: maybe,
+  load: optionalNumber,
   /** The CPU time of all cores since the boot, and the idle part of it. */
   cpuTicks: z.object({ total: number, idle: number }).optional(),
   /** Pressure stall information: the percentage of the last ten seconds in which some process had to wait. */
-  pressure: z.object({ cpu: maybe, memory: maybe, io: maybe }).optional(),
+  pressure: z.object({ cpu: optionalNumber, memory: optionalNumber, io: optionalNumber }).optional(),
   /** Processes killed for lack of memory since the boot; a container counts those of its whole host. */
-  oomKills: maybe,
+  oomKills: optionalNumber,
   /**
    * A lower bound of how far the node's clock is ahead of this host's, ms; negative if it is behind. The value is 0 if
    * the round trip of the query could explain the difference.
    */
-  clockMs: maybe,
+  clockMs: optionalNumber,
   /** Failed units, also those that the topology does not know. */
   failedUnits: z.array(z.string()).optional(),
   /** Units and templates whose file or drop-in was written after systemd last loaded them. */
@@ -58,16 +58,16 @@ export const hostSchema = z.object({
 /** Absent fields are not known: old kernels, containers and small systems report less. */
 export type HostFacts = Shape<typeof hostSchema>;
 
-const lackSchema = z.enum(['memory', 'cpu']);
+const scarceResourceSchema = z.enum(['memory', 'cpu']);
 /** A resource that a host is so short of that its processes stall. */
-export type ScarceResource = Shape<typeof lackSchema>;
+export type ScarceResource = Shape<typeof scarceResourceSchema>;
 
 export const hostHistorySchema = z.object({
   now: hostSchema,
   /** CPU usage of all cores since the previous reading, in percent. */
-  cpu: maybe,
+  cpu: optionalNumber,
   /** The scarce resources. The thresholds have hysteresis, so earlier readings count too. */
-  lacks: z.array(lackSchema).optional(),
+  lacks: z.array(scarceResourceSchema).optional(),
   /** An older reading, from which the fill rate of the disks is computed. */
   before: hostSchema.optional(),
   /** A reading that is newer than `before`, and replaces it when that is too old. */

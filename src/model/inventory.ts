@@ -51,8 +51,8 @@ export const sshWords = ({ name, ssh = name, sshOptions = [] }: Partial<ClusterN
   [...sshOptions.map((option) => `-o ${option}`), ssh].join(' ');
 
 /** The tag in `@storage`, which means all nodes with the tag `storage`; undefined for any other word. */
-export const tagInWord = (word: string): string | undefined =>
-  word.startsWith('@') ? word.slice(1) : undefined;
+export const tagInWord = (argument: string): string | undefined =>
+  argument.startsWith('@') ? argument.slice(1) : undefined;
 
 export const nodesTagged = ({ nodes }: Pick<Inventory, 'nodes'>, tag: string): readonly NodeName[] =>
   nodes.filter(({ tags }) => tags.includes(tag)).map(({ name }) => name);

@@ -49,7 +49,7 @@ const sshFailureSchema = z.object({
 });
 export type SshFailure = Shape<typeof sshFailureSchema>;
 
-const times = {
+const timeKeys = {
   sinceMs: z.number(),
   /** When the last connection ended; absent if there was none yet. */
   goneMs: z.number().optional(),
@@ -59,11 +59,11 @@ export const linkSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('none') }),
   z.object({
     state: z.literal('connecting'),
-    ...times,
+    ...timeKeys,
     /** Why the attempt before this one failed; absent at the first attempt and after a connection. */
     after: sshFailureSchema.optional(),
   }),
-  z.object({ state: z.literal('up'), ...times }),
-  z.object({ state: z.literal('failed'), ...times, failure: sshFailureSchema }),
+  z.object({ state: z.literal('up'), ...timeKeys }),
+  z.object({ state: z.literal('failed'), ...timeKeys, failure: sshFailureSchema }),
 ]);
 export type LinkState = Shape<typeof linkSchema>;

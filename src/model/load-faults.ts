@@ -96,21 +96,21 @@ const unreadableAdvice = (facts: UnitFacts): string =>
 /** Returns the problems that do no harm now but will later, the most imminent first. */
 export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => {
   const notes: UnitNote[] = [];
-  const note = (how: UnitNoteKind, advice: string) => notes.push({ how, advice });
+  const addNote = (how: UnitNoteKind, advice: string) => notes.push({ how, advice });
   if (facts.account?.lingers === false)
-    note(
+    addNote(
       'until-logout',
       'this console is logged in, which keeps it running; loginctl enable-linger makes that permanent',
     );
-  if (isUnreadable(facts)) note('unreadable', unreadableAdvice(facts));
+  if (isUnreadable(facts)) addNote('unreadable', unreadableAdvice(facts));
   if (facts.hasFailedReload)
-    note(
+    addNote(
       'reload-failed',
       'its reload failed, so it runs with its old configuration: fix the new one before a restart',
     );
-  if (facts.needsReload) note('changed-on-disk', 'its file changed on disk: systemctl daemon-reload');
+  if (facts.needsReload) addNote('changed-on-disk', 'its file changed on disk: systemctl daemon-reload');
   if (isDisabled(facts) && facts.triggers === undefined && facts.manager === undefined)
-    note(
+    addNote(
       'disabled',
       `it will not start after a reboot: ${facts.isReadOnly ? READ_ONLY_UNITS : systemctlText('enable', facts.unit)}`,
     );

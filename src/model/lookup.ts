@@ -21,9 +21,9 @@ type WithFacts = Pick<ObservedCluster, 'facts'>;
 type WithInstances = Pick<ClusterHealth, 'instances'>;
 
 /** One service on one node. */
-type Place = { readonly service: ServiceName; readonly node: NodeName };
+type InstanceRef = { readonly service: ServiceName; readonly node: NodeName };
 
-/** The input for the next judgement, which must not take the findings of this one for results of checks. */
+/** The input for the next evaluation, which must not take the findings of this one for results of checks. */
 export const assessmentOf = (cluster: Cluster): ClusterHealth => cluster.assessment ?? cluster;
 
 /** The instance's checks and systemd show no problem. That does not make it healthy: a finding may degrade it. */
@@ -52,15 +52,15 @@ export const logLinesOn = ({ facts }: WithFacts, node: NodeName, unit: UnitName)
 
 export const instanceAt = (
   { instances }: WithInstances,
-  { service, node }: Place,
+  { service, node }: InstanceRef,
 ): InstanceState | undefined => instances.get(instanceId(service, node));
 
 /** The unit that decides an instance's health, the worst of several; without data from systemd, the configured one. */
 export const unitNameAt = (
   cluster: Pick<ClusterHealth, 'topology' | 'instances'>,
-  place: Place,
+  instance: InstanceRef,
 ): UnitName | undefined =>
-  instanceAt(cluster, place)?.unit?.unit ?? serviceByName(cluster.topology, place.service)?.unit;
+  instanceAt(cluster, instance)?.unit?.unit ?? serviceByName(cluster.topology, instance.service)?.unit;
 
 /** A first-boot step on a node; undefined unless it has a problem. */
 export const stepOn = (
@@ -79,9 +79,9 @@ export const isSymptomStep = (
   if (unmet !== undefined || (verdict !== 'down' && verdict !== 'blocked')) return false;
   // A step that runs before its service cannot fail for want of it.
   const step = stepByName(cluster.topology, unit);
-  const prepared = serviceByName(cluster.topology, service);
+  const preparedService = serviceByName(cluster.topology, service);
   return [...(step?.after ?? []), ...(step?.requires ?? [])].some(
-    (name) => prepared && hasUnit(prepared, name),
+    (name) => preparedService && hasUnit(preparedService, name),
   );
 };
 
@@ -106,15 +106,15 @@ export const causeOf = (
   { causes }: Pick<Cluster, 'causes'>,
   instance: InstanceState,
 ): Finding | undefined => {
-  const known =
+  const causeById =
     causesByInstance.get(causes) ??
     new Map(
       causes
         .filter(({ isRestartSeries }) => !isRestartSeries)
         .flatMap((cause) => [...cause.subjects.map(subjectName), ...cause.explains].map((id) => [id, cause])),
     );
-  causesByInstance.set(causes, known);
-  return instance.verdict === 'ok' ? undefined : known.get(instance.id);
+  causesByInstance.set(causes, causeById);
+  return instance.verdict === 'ok' ? undefined : causeById.get(instance.id);
 };
 
 /** The cause that the header lists first; undefined if it lists none. */
@@ -139,14 +139,14 @@ export const instancesOfTarget = (cluster: ClusterHealth, target: Subject): read
 export const isUnhealthy = ({ verdict }: InstanceState): boolean =>
   verdict === 'down' || verdict === 'degraded' || verdict === 'late' || verdict === 'blocked';
 
-/** Caches a value for each judgement, because several detectors or views need it. */
+/** Caches a value for each evaluation, because several detectors or views need it. */
 export const oncePerCluster = <T>(
   compute: (cluster: ClusterHealth) => T,
 ): ((cluster: ClusterHealth) => T) => {
-  const known = new WeakMap<ClusterHealth, T>();
+  const cache = new WeakMap<ClusterHealth, T>();
   return (cluster) => {
-    const value = known.get(cluster) ?? compute(cluster);
-    known.set(cluster, value);
+    const value = cache.get(cluster) ?? compute(cluster);
+    cache.set(cluster, value);
     return value;
   };
 };
@@ -176,21 +176,25 @@ export const subjectUnit = (cluster: ClusterHealth, subject: Subject): UnitFacts
 export const isStandby = (instance: Pick<InstanceState, 'reason'> | undefined): boolean =>
   instance?.reason?.kind === 'standby' || instance?.reason?.kind === 'retired';
 
-const grouped = new WeakMap<ClusterHealth['instances'], ReadonlyMap<ServiceName, readonly InstanceState[]>>();
+const instancesByServiceCache = new WeakMap<
+  ClusterHealth['instances'],
+  ReadonlyMap<ServiceName, readonly InstanceState[]>
+>();
 
-const NONE: readonly InstanceState[] = [];
+const NO_INSTANCES: readonly InstanceState[] = [];
 
 /** The instances of a service, in the inventory's order; the same list as long as no instance changes. */
 export const instancesOf = ({ instances }: WithInstances, service: ServiceName): readonly InstanceState[] => {
-  const known = grouped.get(instances) ?? Map.groupBy(instances.values(), (instance) => instance.service);
-  grouped.set(instances, known);
-  return known.get(service) ?? NONE;
+  const byService =
+    instancesByServiceCache.get(instances) ?? Map.groupBy(instances.values(), (instance) => instance.service);
+  instancesByServiceCache.set(instances, byService);
+  return byService.get(service) ?? NO_INSTANCES;
 };
 
 /** The instances that should do the work of a service: a standby is healthy, but serves nobody. */
 export const membersOf = (cluster: WithInstances, service: ServiceName): readonly InstanceState[] => {
-  const all = instancesOf(cluster, service);
-  return all.some(isStandby) ? all.filter((one) => !isStandby(one)) : all;
+  const instances = instancesOf(cluster, service);
+  return instances.some(isStandby) ? instances.filter((instance) => !isStandby(instance)) : instances;
 };
 
 /** The route of a node's last checks, ignoring those with their own `host`; undefined before the first. */
@@ -205,27 +209,27 @@ export const checkRouteOf = (
 };
 
 /** Why ssh to a node fails; while it reconnects, why the previous attempt failed. */
-export const sshFailureOf = (link: LinkState | undefined): SshFailure | undefined => {
-  if (link?.state === 'failed') return link.failure;
-  return link?.state === 'connecting' ? link.after : undefined;
+export const sshFailureOf = (ssh: LinkState | undefined): SshFailure | undefined => {
+  if (ssh?.state === 'failed') return ssh.failure;
+  return ssh?.state === 'connecting' ? ssh.after : undefined;
 };
 
 /** Whether ssh needs the operator: to enter a password, code or passphrase, confirm a host key, or fix the login. */
-export const needsPerson = (link: LinkState | undefined): boolean =>
-  link?.state === 'failed' &&
-  ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(link.failure.kind);
+export const needsPerson = (ssh: LinkState | undefined): boolean =>
+  ssh?.state === 'failed' &&
+  ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(ssh.failure.kind);
 
 /** Whether `:log in` starts another attempt: the login needs the operator, or its next attempt may be far away. */
-export const canLogInAgain = (link: LinkState | undefined): boolean =>
-  needsPerson(link) || (link?.state === 'failed' && link.failure.mayAwaitSignOn === true);
+export const canLogInAgain = (ssh: LinkState | undefined): boolean =>
+  needsPerson(ssh) || (ssh?.state === 'failed' && ssh.failure.mayAwaitSignOn === true);
 
 /** Whether ssh works but systemd does not answer, as in rescue mode, where even D-Bus is stopped. */
-export const isSystemdSilent = (link: LinkState | undefined): boolean =>
-  link?.state === 'failed' && link.failure.kind === 'no-systemd';
+export const isSystemdSilent = (ssh: LinkState | undefined): boolean =>
+  ssh?.state === 'failed' && ssh.failure.kind === 'no-systemd';
 
 /** Whether commands reach the node, even if its systemd does not answer. */
-export const isConnected = (link: LinkState | undefined): boolean =>
-  link?.state === 'up' || isSystemdSilent(link);
+export const isConnected = (ssh: LinkState | undefined): boolean =>
+  ssh?.state === 'up' || isSystemdSilent(ssh);
 
 /** The changes that a node has listed, followed by changed files of its units in places that the list omits. */
 export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): readonly Change[] => [

@@ -2,11 +2,11 @@
 import type { MemoryUse, UnitMemory } from './observation.ts';
 
 /** The kernel acts when an allocation would exceed the limit, so usage is hardly ever exactly at the limit. */
-const AT_LIMIT = 0.95;
+const AT_LIMIT_SHARE = 0.95;
 const MIB = 1024 ** 2;
 
 const isFull = ({ used = 0, peak = 0 }: MemoryUse, limit: number | undefined): limit is number =>
-  limit !== undefined && Math.max(used, peak) >= AT_LIMIT * limit;
+  limit !== undefined && Math.max(used, peak) >= AT_LIMIT_SHARE * limit;
 
 /** `slice`: absent if the limit is the unit's own. */
 export type ReachedLimit = { readonly bytes: number; readonly slice?: string };

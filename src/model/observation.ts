@@ -4,7 +4,6 @@
  */
 
 import * as z from 'zod';
-import { answerSchema } from './answer-schema.ts';
 import { failedAttemptSchema } from './attempt-schema.ts';
 import { balancerReadingSchema } from './backends.ts';
 import { blindSpotSchema } from './blind-spot.ts';
@@ -17,6 +16,7 @@ import { linkSchema } from './link.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
+import { resultSchema } from './probe-result.ts';
 import { processStatsSchema } from './process-stats.ts';
 import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 import { shutdownSchema } from './shutdown.ts';
@@ -24,98 +24,11 @@ import { limitsSchema, queuesSchema, trafficSchema, waitsSchema } from './traffi
 import { unitContentsSchema } from './unit-contents.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
+export type * from './probe-result.ts';
 
 const units = z.array(z.string());
 const number = z.number();
-const maybe = number.optional();
-
-export const failureKindSchema = z.enum([
-  'timeout',
-  'refused',
-  'unreachable',
-  'dns',
-  /** The check is forwarded over ssh, and the forwarding has failed. */
-  'ssh',
-  'tls-expired',
-  'tls-untrusted',
-  'tls-name',
-  /** The port answers, but not with TLS. */
-  'no-tls',
-  /** A new connection fails, while an old one gets answers. */
-  'only-old',
-  /** No connection from this host, while the node itself gets answers. */
-  'only-local',
-  'status',
-  'body',
-  'protocol',
-  'too-large',
-  'unread',
-  /** A command has not ended in time. Unlike a timeout, this proves that its node is reachable. */
-  'hung',
-  /** The node lacks the program of a command, or does not allow it. */
-  'not-run',
-  /** ssh could not deliver the command to the node. */
-  'unasked',
-]);
-/** Every way in which a probe can fail. `unread`: the console itself failed while it processed the answer. */
-export type ProbeFailureKind = Shape<typeof failureKindSchema>;
-
-const phasesSchema = z.object({
-  dnsMs: maybe,
-  connectMs: maybe,
-  tlsMs: maybe,
-  firstByteMs: maybe,
-  bodyMs: maybe,
-  totalMs: number,
-  /** How long this process was stalled during the probe, ms; not included in the other times. Usually absent. */
-  lateMs: maybe,
-});
-/** How long each phase took, ms. A kept-alive connection has neither connect nor tls. */
-export type Phases = Shape<typeof phasesSchema>;
-
-const certificateSchema = z.object({
-  subject: z.string(),
-  issuer: z.string(),
-  names: z.array(z.string()),
-  /** The certificate has more names than are kept. */
-  namesCut: z.literal(true).optional(),
-  /** Hexadecimal; unique only together with the issuer. */
-  serial: z.string().optional(),
-  /** SHA-256 of the whole certificate, hexadecimal. */
-  fingerprint: z.string().optional(),
-  notBeforeMs: z.number(),
-  notAfterMs: z.number(),
-});
-export type Certificate = Shape<typeof certificateSchema>;
-
-const probed = {
-  atMs: number,
-  phases: phasesSchema,
-  certificate: certificateSchema.optional(),
-  /** TLS was not verified, because the config says so. */
-  insecure: z.boolean().optional(),
-  /** Set if the probe connected from the node, over ssh: the target host as the node sees it. */
-  fromNode: z.string().optional(),
-};
-
-export const resultSchema = z.discriminatedUnion('ok', [
-  z.object({ ...probed, ok: z.literal(true), answer: answerSchema }),
-  z.object({
-    ...probed,
-    ok: z.literal(false),
-    answer: answerSchema.optional(),
-    failure: z.object({
-      kind: failureKindSchema,
-      /** One sanitised line: "503 Service Unavailable", "connect ECONNREFUSED 10.0.0.2:2379". */
-      detail: z.string(),
-    }),
-  }),
-]);
-/**
- * The result of one probe. `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or
- * text, DNS rcode and address). The fields of the body are judged later, in `facts/answer.ts`.
- */
-export type ProbeResult = Shape<typeof resultSchema>;
+const optionalNumber = number.optional();
 
 const failedCommandSchema = z.object({
   setting: z.string(),
@@ -135,13 +48,13 @@ export type AccountSystemd = Shape<typeof accountSchema>;
 
 const memoryUseSchema = z.object({
   /** `MemoryCurrent`; absent while nothing runs. */
-  used: maybe,
+  used: optionalNumber,
   /** `MemoryPeak`, from systemd 255 on. */
-  peak: maybe,
+  peak: optionalNumber,
   /** `MemoryMax=`: above this, processes are killed. */
-  limit: maybe,
+  limit: optionalNumber,
   /** `MemoryHigh=`: above this, processes are throttled. */
-  high: maybe,
+  high: optionalNumber,
 });
 /** The memory usage and limits of a unit or a slice, in bytes. */
 export type MemoryUse = Shape<typeof memoryUseSchema>;
@@ -159,13 +72,13 @@ const triggerUnitSchema = z.object({
   /** The `SubState` of a timer that is meant to repeat. */
   repeatingSub: z.string().optional(),
   /** When a timer last elapsed. */
-  lastMs: maybe,
+  lastMs: optionalNumber,
   /** When a timer elapses next, if that depends on the boot or on its last run. */
-  nextMs: maybe,
+  nextMs: optionalNumber,
   /** The same for a time of day, as the node writes it: "Thu 2026-12-24 06:00:00 CET". */
   nextDate: z.string().optional(),
   /** A timer elapses again after this time at the latest, ms; absent if that is not known, or may take months. */
-  everyMs: maybe,
+  everyMs: optionalNumber,
 });
 /** A timer, socket or path that starts another unit. Times on the node's monotonic clock, ms. */
 export type TriggerUnit = Shape<typeof triggerUnitSchema>;
@@ -173,9 +86,9 @@ export type TriggerUnit = Shape<typeof triggerUnitSchema>;
 const unitEndSchema = z.object({
   result: z.string(),
   type: z.string().optional(),
-  exitCode: maybe,
+  exitCode: optionalNumber,
   /** `ExecMainCode`: 1 exited, 2 killed, 3 dumped core. */
-  exitHow: maybe,
+  exitHow: optionalNumber,
   /** Set for an unhealthy unit, as far as systemd reports it. */
   memory: unitMemorySchema.optional(),
   /** Known for a unit that failed although its main process did not. */
@@ -184,11 +97,11 @@ const unitEndSchema = z.object({
 /** How the last run of a unit has ended. */
 export type UnitEnd = Shape<typeof unitEndSchema>;
 
-export const recurrenceSchema = z.object({ count: number, firstMs: maybe, lastMs: number });
+export const recurrenceSchema = z.object({ count: number, firstMs: optionalNumber, lastMs: number });
 
 const crashSeriesSchema = recurrenceSchema.extend({
   /** The time between the last two crashes: the interval of a series that began before the first snapshot. */
-  gapMs: maybe,
+  gapMs: optionalNumber,
   isPaused: z.literal(true).optional(),
   /** `NRestarts` of the present run. */
   restarts: number,
@@ -220,8 +133,8 @@ const unitSchema = z.object({
   isReadOnly: z.literal(true).optional(),
   /** The cluster manager whose drop-in the unit has. Pacemaker's exists only where it has started the unit. */
   manager: managerSchema.optional(),
-  restarts: maybe,
-  mainPid: maybe,
+  restarts: optionalNumber,
+  mainPid: optionalNumber,
   statusText: z.string().optional(),
   invocation: z.string().optional(),
   needsReload: z.boolean().optional(),
@@ -232,31 +145,31 @@ const unitSchema = z.object({
   /** The last `systemctl reload` of this run has failed. */
   hasFailedReload: z.boolean().optional(),
   /** Id of the unit's queued or running systemd job. */
-  job: maybe,
+  job: optionalNumber,
   /** Times on the node's monotonic clock, ms; `NodeUnits.monotonicMs` is the time of the snapshot on the same clock. */
-  inactiveExitMs: maybe,
-  activeEnterMs: maybe,
-  activeExitMs: maybe,
-  inactiveEnterMs: maybe,
-  stateChangeMs: maybe,
-  timeoutStartMs: maybe,
+  inactiveExitMs: optionalNumber,
+  activeEnterMs: optionalNumber,
+  activeExitMs: optionalNumber,
+  inactiveEnterMs: optionalNumber,
+  stateChangeMs: optionalNumber,
+  timeoutStartMs: optionalNumber,
   /** `RestartUSec`: how long systemd waits before it starts a failed unit again. */
-  restartMs: maybe,
+  restartMs: optionalNumber,
   /** `RestartUSecNext`, from systemd 254 on: the same for the next attempt, which may wait longer (`RestartSteps=`). */
-  nextRestartMs: maybe,
+  nextRestartMs: optionalNumber,
   /**
    * `ConditionResult` and `AssertResult` of the last start. They are also false for a unit that was never started; then
    * `conditionMs`, the time of that start, is missing.
    */
   condition: z.boolean().optional(),
-  conditionMs: maybe,
+  conditionMs: optionalNumber,
   assertion: z.boolean().optional(),
   /** Only for user units: the state of the account's own systemd. */
   account: accountSchema.optional(),
   /** The timers, sockets and paths that start the unit (`TriggeredBy=`); absent if there are none. */
   triggers: z.array(triggerUnitSchema).optional(),
   /** `CPUUsageNSec` and `MemoryCurrent`. They change constantly, so polling keeps only `NodeUnits.usage`. */
-  counters: z.object({ cpuMs: maybe, memory: maybe }).optional(),
+  counters: z.object({ cpuMs: optionalNumber, memory: optionalNumber }).optional(),
   /** Not from systemd, but counted from one snapshot to the next; absent once the unit has been up for a while. */
   crashes: crashSeriesSchema.optional(),
   /** How the last run of a triggered oneshot failed, while the next one is under way: systemd has forgotten it then. */
@@ -265,7 +178,7 @@ const unitSchema = z.object({
 /** systemd's `LoadState`, `ActiveState` … of one unit, as `systemctl show` gives them. */
 export type UnitFacts = Shape<typeof unitSchema>;
 
-const unitUsageSchema = z.object({ unit: z.string(), cpu: maybe, memory: maybe });
+const unitUsageSchema = z.object({ unit: z.string(), cpu: optionalNumber, memory: optionalNumber });
 /** A unit's rounded usage: `cpu` in percent of one core, `memory` in bytes. Absent without systemd's accounting. */
 export type UnitUsage = Shape<typeof unitUsageSchema>;
 
@@ -329,9 +242,9 @@ export const snapshotSchema = z.object({
   atMs: number,
   bootId: z.string().optional(),
   /** The count of `systemctl soft-reboot`, which keeps the boot id. systemd reports it from version 256 on. */
-  softReboots: maybe,
+  softReboots: optionalNumber,
   /** The node's monotonic clock at the time of the snapshot, ms. */
-  monotonicMs: maybe,
+  monotonicMs: optionalNumber,
   systemdVersion: z.string().optional(),
   systemState: z.string().optional(),
   units: z.array(unitSchema),
@@ -431,7 +344,7 @@ export const nodeAnswersSchema = z.object({
   /** The latest series of restarts of each unit, and of `BOOTS`, and when this boot was first seen, by our clock. */
   restarts: z.object({
     bootId: z.string().optional(),
-    bootSeenMs: maybe,
+    bootSeenMs: optionalNumber,
     series: mapOf(z.string(), restartSeriesSchema),
   }),
   logSamples: z.array(logSampleSchema),
@@ -458,28 +371,32 @@ export const nodeAnswersSchema = z.object({
 export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
 
 export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {
-  [One in Name]: { readonly kind: One; readonly node: NodeName; readonly answer: NodeAnswers[One] };
+  [Kind in Name]: { readonly kind: Kind; readonly node: NodeName; readonly answer: NodeAnswers[Kind] };
 }[Name];
 
-const of = <Kind extends string>(kind: Kind) => ({ kind: z.literal(kind), node: z.string() });
+const nodeObservationKeys = <Kind extends string>(kind: Kind) => ({
+  kind: z.literal(kind),
+  node: z.string(),
+});
 
-const answerObservations = Object.entries(nodeAnswersSchema.shape).map(
-  ([name, answer]) =>
-    z.object({ ...of(name), answer }) as z.ZodType<AnswerObservation> & z.core.$ZodTypeDiscriminable,
+const resultObservations = Object.entries(nodeAnswersSchema.shape).map(
+  ([name, result]) =>
+    z.object({ ...nodeObservationKeys(name), answer: result }) as z.ZodType<AnswerObservation> &
+      z.core.$ZodTypeDiscriminable,
 );
 
 export const observationSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('probe'), check: checkIdSchema, result: resultSchema }),
-  z.object({ ...of('units'), snapshot: snapshotSchema }),
-  z.object({ ...of('host'), host: hostSchema }),
-  z.object({ ...of('link'), link: linkSchema }),
+  z.object({ ...nodeObservationKeys('units'), snapshot: snapshotSchema }),
+  z.object({ ...nodeObservationKeys('host'), host: hostSchema }),
+  z.object({ ...nodeObservationKeys('link'), link: linkSchema }),
   // `unmet` has those of the `asked` units that systemd would not start now, each with its unmet condition.
-  z.object({ ...of('conditions'), asked: units, unmet: conditionsSchema }),
+  z.object({ ...nodeObservationKeys('conditions'), asked: units, unmet: conditionsSchema }),
   // Pushed between two snapshots: one unit as it is at `atMs`.
-  z.object({ ...of('unit'), atMs: number, unit: unitSchema }),
-  z.object({ ...of('job-end'), end: jobEndSchema }),
+  z.object({ ...nodeObservationKeys('unit'), atMs: number, unit: unitSchema }),
+  z.object({ ...nodeObservationKeys('job-end'), end: jobEndSchema }),
   z.object({
-    ...of('log'),
+    ...nodeObservationKeys('log'),
     /** In the journal's order. */
     lines: z.array(logLineSchema),
     /** The number of further lines that were dropped. */
@@ -489,8 +406,8 @@ export const observationSchema = z.discriminatedUnion('kind', [
     /** The lines were read from the past, so they belong before those that are known. */
     isBacklog: z.literal(true).optional(),
   }),
-  z.object({ ...of('feed'), feed: feedNameSchema, state: feedSchema }),
-  ...answerObservations,
+  z.object({ ...nodeObservationKeys('feed'), feed: feedNameSchema, state: feedSchema }),
+  ...resultObservations,
 ]);
 export type Observation = Shape<typeof observationSchema>;
 export type LogObservation = Extract<Observation, { readonly kind: 'log' }>;

@@ -1,12 +1,14 @@
 /** Copies some fields of an object, and compares and groups the items of a list. */
 
 /** Copies the named fields. Public JSON is built with this, so that new internal fields do not leak into it. */
-export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
-  Object.fromEntries(names.map((name) => [name, from[name]])) as Pick<Of, Name>;
+export const pick = <Source extends object, Name extends keyof Source>(
+  source: Source,
+  ...names: Name[]
+): Pick<Source, Name> => Object.fromEntries(names.map((name) => [name, source[name]])) as Pick<Source, Name>;
 
 /** The value that all items have; undefined if they differ. */
 export const unanimous = <T>([first, ...others]: readonly T[]): T | undefined =>
-  others.every((one) => one === first) ? first : undefined;
+  others.every((item) => item === first) ? first : undefined;
 
 export type Group<T> = readonly [T, ...T[]];
 

@@ -18,20 +18,20 @@ const PRINTED_MAX = 50;
 
 /** The problems as text, two lines each: `file:line:column: path: message`, then the remedy, indented. */
 export const formatProblems = (problems: readonly Problem[]): string => {
-  const omitted = problems.length - PRINTED_MAX;
-  const printed = problems.slice(0, PRINTED_MAX).map(formatProblem);
-  return [...printed, ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('\n');
+  const omittedCount = problems.length - PRINTED_MAX;
+  const entries = problems.slice(0, PRINTED_MAX).map(formatProblem);
+  return [...entries, ...(omittedCount > 0 ? [`and ${omittedCount} more`] : [])].join('\n');
 };
 
 /** One problem on one line, with the last part of its file's name: `plasmatop.yaml:4: poll.timeout: …`. */
 export const problemLine = ({ file, line, path, message }: Problem): string => {
-  const place = [file?.split('/').at(-1), line].filter((part) => part !== undefined).join(':');
-  return sanitiseLine([place, path, message].filter((part) => part !== '').join(': '));
+  const location = [file?.split('/').at(-1), line].filter((part) => part !== undefined).join(':');
+  return sanitiseLine([location, path, message].filter((part) => part !== '').join(': '));
 };
 
 const formatProblem = ({ file, line, column, path, message, remedy }: Problem): string => {
-  const place = [file, line, column].filter((part) => part !== undefined).join(':');
+  const location = [file, line, column].filter((part) => part !== undefined).join(':');
   // Problems quote the file, and a file may hold escape codes.
-  const parts = [place, path, message].filter((part) => part !== '').map((part) => sanitiseLine(part));
+  const parts = [location, path, message].filter((part) => part !== '').map((part) => sanitiseLine(part));
   return `${parts.join(': ')}\n  remedy: ${sanitiseLine(remedy)}`;
 };

@@ -18,8 +18,8 @@ export const isJobType = (kind: string): kind is JobType => JOB_TYPES.some((type
 /** The entries of `RuntimeDirectory=` that systemd deletes when the unit is interrupted by a job of this type. */
 export const removedDirectories = (unit: UnitSettings | undefined, type: string): readonly string[] => {
   const [preserve] = valuesOf(unit, 'RuntimeDirectoryPreserve');
-  const isKept = preserve === 'yes' || (preserve === 'restart' && type === 'restart');
-  return unit?.isActive && !isKept ? valuesOf(unit, 'RuntimeDirectory') : [];
+  const isPreserved = preserve === 'yes' || (preserve === 'restart' && type === 'restart');
+  return unit?.isActive && !isPreserved ? valuesOf(unit, 'RuntimeDirectory') : [];
 };
 
 /** Whether a plan with this verb depends on the settings of its units. */
@@ -33,24 +33,24 @@ type Dependency = {
 };
 
 /** After a kill, dependants stop or restart, depending on `Restart=`. A stop, the worse case, is assumed. */
-const FOLLOWS = { stop: 'stop', kill: 'stop', restart: 'restart' } as const;
+const STOPS_DEPENDANT = { stop: 'stop', kill: 'stop', restart: 'restart' } as const;
 const PULLS_IN = { start: 'start', restart: 'start' } as const;
-const EXCLUDES = { start: 'stop', restart: 'stop' } as const;
+const STOPS_CONFLICTING = { start: 'stop', restart: 'stop' } as const;
 
 /** The dependencies between units, keyed by the property that `systemctl show` prints. */
 export const DEPENDENCIES = {
-  RequiredBy: { setting: 'Requires', passes: FOLLOWS },
-  RequisiteOf: { setting: 'Requisite', passes: FOLLOWS },
-  BoundBy: { setting: 'BindsTo', passes: FOLLOWS },
-  ConsistsOf: { setting: 'PartOf', passes: FOLLOWS },
-  PropagatesStopTo: { setting: 'PropagatesStopTo', passes: { ...FOLLOWS, restart: 'stop' } },
+  RequiredBy: { setting: 'Requires', passes: STOPS_DEPENDANT },
+  RequisiteOf: { setting: 'Requisite', passes: STOPS_DEPENDANT },
+  BoundBy: { setting: 'BindsTo', passes: STOPS_DEPENDANT },
+  ConsistsOf: { setting: 'PartOf', passes: STOPS_DEPENDANT },
+  PropagatesStopTo: { setting: 'PropagatesStopTo', passes: { ...STOPS_DEPENDANT, restart: 'stop' } },
   PropagatesReloadTo: { setting: 'PropagatesReloadTo', passes: { reload: 'reload' } },
   Requires: { setting: 'Requires', passes: PULLS_IN },
   BindsTo: { setting: 'BindsTo', passes: PULLS_IN },
   Wants: { setting: 'Wants', passes: PULLS_IN },
   Upholds: { setting: 'Upholds', passes: PULLS_IN },
-  Conflicts: { setting: 'Conflicts', passes: EXCLUDES },
-  ConflictedBy: { setting: 'Conflicts', passes: EXCLUDES },
+  Conflicts: { setting: 'Conflicts', passes: STOPS_CONFLICTING },
+  ConflictedBy: { setting: 'Conflicts', passes: STOPS_CONFLICTING },
   // These pass no job on, but it matters whether the other unit runs.
   Requisite: { setting: 'Requisite', passes: {} },
   WantedBy: { setting: 'Wants', passes: {} },
@@ -107,31 +107,49 @@ type Propagation = {
   readonly unread: readonly UnitName[];
 };
 
+type PropagatedJob = {
+  readonly job: UnitJob;
+  /** The job goes on to further units even if it leaves its own unit unchanged. */
+  readonly passesThrough: boolean;
+};
+
+/** Returns the jobs that the direct dependencies of a unit get from its job. */
+const directJobs = (source: UnitJob, settings: UnitSettings | undefined): readonly PropagatedJob[] =>
+  Object.entries<Dependency>(DEPENDENCIES).flatMap(([property, { setting, passes }]) => {
+    const type = passes[source.type];
+    if (type === undefined) return [];
+    return (settings?.values.get(property) ?? []).map((unit) => ({
+      job: { unit, type, from: { unit: source.unit, setting } },
+      passesThrough:
+        type === 'start' ? !isSystemTarget(unit) : type === 'stop' && passes !== STOPS_CONFLICTING,
+    }));
+  });
+
+const changesUnit = ({ type }: UnitJob, settings: UnitSettings): boolean =>
+  type === 'start' ? !settings.isActive && isLoaded(settings) : settings.isActive;
+
+const jobKey = ({ type, unit }: UnitJob): string => `${type} ${unit}`;
+
 /**
- * Returns the jobs that systemd adds to `named`. Like systemd, this propagates a stop through inactive units, and a
+ * Returns the jobs that systemd adds to `requested`. Like systemd, this propagates a stop through inactive units, and a
  * start through active ones. A start is not followed through the active targets of the operating system.
  */
 export const propagate = (
-  named: readonly UnitJob[],
+  requested: readonly UnitJob[],
   settingsOf: (unit: UnitName) => UnitSettings | undefined,
 ): Propagation => {
-  const visited = new Map(named.map((job) => [`${job.type} ${job.unit}`, job]));
-  const jobs = [...named];
-  const unread = new Set(named.map(({ unit }) => unit).filter((unit) => settingsOf(unit) === undefined));
-  for (const job of visited.values()) {
-    for (const [property, { setting, passes }] of Object.entries<Dependency>(DEPENDENCIES)) {
-      const type = passes[job.type];
-      if (type === undefined) continue;
-      for (const unit of settingsOf(job.unit)?.values.get(property) ?? []) {
-        const other = settingsOf(unit);
-        if (other === undefined) unread.add(unit);
-        if (other === undefined || visited.has(`${type} ${unit}`)) continue;
-        const changes = type === 'start' ? !other.isActive && isLoaded(other) : other.isActive;
-        const passesOn = type === 'start' ? !isSystemTarget(unit) : type === 'stop' && passes !== EXCLUDES;
-        const next = { unit, type, from: { unit: job.unit, setting } };
-        if (changes) jobs.push(next);
-        if (changes || passesOn) visited.set(`${type} ${unit}`, next);
-      }
+  const visited = new Map(requested.map((job) => [jobKey(job), job]));
+  const jobs = [...requested];
+  const unread = new Set(requested.map(({ unit }) => unit).filter((unit) => settingsOf(unit) === undefined));
+  // The iterator also yields the jobs that are added meanwhile, so this is a breadth-first search.
+  for (const source of visited.values()) {
+    for (const { job, passesThrough } of directJobs(source, settingsOf(source.unit))) {
+      const settings = settingsOf(job.unit);
+      if (settings === undefined) unread.add(job.unit);
+      if (settings === undefined || visited.has(jobKey(job))) continue;
+      const isChange = changesUnit(job, settings);
+      if (isChange) jobs.push(job);
+      if (isChange || passesThrough) visited.set(jobKey(job), job);
     }
   }
   return { jobs, unread: [...unread] };

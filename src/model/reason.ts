@@ -223,7 +223,7 @@ export type InstanceReason =
   | { readonly kind: 'node-unreachable'; readonly power?: PowerTransition }
   /** The instance stopped answering, and is checked again to find out whether the node or the network failed. */
   | { readonly kind: 'asked-again' }
-  /** The instance does not answer, and is judged once its node's systemd has been polled. */
+  /** The instance does not answer, and is evaluated once its node's systemd has been polled. */
   | { readonly kind: 'systemd-not-asked'; readonly because: Reason | undefined }
   /** The instance never joined its group or was never set up, because a first-boot step is not done. */
   | {

@@ -10,8 +10,10 @@ export type ResourceRef = Subject | { readonly kind: 'level'; readonly level: nu
 
 /** Splits the id of an instance or a step, such as `chainfire@node02`. Without an @, `node` is empty. */
 export const partsOf = (id: string): { readonly name: string; readonly node: NodeName } => {
-  const at = id.lastIndexOf('@');
-  return at < 0 ? { name: id, node: '' } : { name: id.slice(0, at), node: id.slice(at + 1) };
+  const separatorIndex = id.lastIndexOf('@');
+  return separatorIndex < 0
+    ? { name: id, node: '' }
+    : { name: id.slice(0, separatorIndex), node: id.slice(separatorIndex + 1) };
 };
 
 /**
@@ -19,21 +21,21 @@ export const partsOf = (id: string): { readonly name: string; readonly node: Nod
  * no resource, such as an event (`event:17`) or an operator's action (`act:3`).
  */
 export const refOf = (id: string | undefined): ResourceRef | undefined => {
-  const at = id?.indexOf(':') ?? -1;
-  if (id === undefined || at < 0) return undefined;
-  const rest = id.slice(at + 1);
-  const { name, node } = partsOf(rest);
-  switch (id.slice(0, at)) {
+  const separatorIndex = id?.indexOf(':') ?? -1;
+  if (id === undefined || separatorIndex < 0) return undefined;
+  const key = id.slice(separatorIndex + 1);
+  const { name, node } = partsOf(key);
+  switch (id.slice(0, separatorIndex)) {
     case 'instance':
       return node === '' ? undefined : { kind: 'instance', service: name, node };
     case 'step':
       return node === '' ? undefined : { kind: 'step', step: name, node };
     case 'node':
-      return { kind: 'node', node: rest };
+      return { kind: 'node', node: key };
     case 'service':
-      return { kind: 'service', service: rest };
+      return { kind: 'service', service: key };
     case 'level':
-      return { kind: 'level', level: Number(rest) };
+      return { kind: 'level', level: Number(key) };
     default:
       return undefined;
   }

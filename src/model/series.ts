@@ -13,18 +13,18 @@ export const BOOT_MS = 60_000;
 export const BOOTS = 'boots';
 
 /** The least time without an episode after which a series is over, ms. */
-const LEAST_QUIET_MS = 30_000;
+const MIN_QUIET_MS = 30_000;
 
 /** The same for a series whose interval is not known, ms. */
-const USUAL_QUIET_MS = 150_000;
+const DEFAULT_QUIET_MS = 150_000;
 
 /** The usual time between two episodes, ms; undefined if it is not known. */
 export const everyMsOf = ({ count, firstMs, lastMs }: Recurrence): number | undefined =>
   firstMs === undefined || count < 2 ? undefined : (lastMs - firstMs) / (count - 1);
 
 /** How long a series must be quiet to be over, ms: the time of two episodes. */
-export const quietMsOf = (everyMs: number | undefined): number =>
-  everyMs === undefined ? USUAL_QUIET_MS : Math.max(LEAST_QUIET_MS, 2 * everyMs);
+export const quietMsOf = (intervalMs: number | undefined): number =>
+  intervalMs === undefined ? DEFAULT_QUIET_MS : Math.max(MIN_QUIET_MS, 2 * intervalMs);
 
 /** The record of a cause, by which it is recognised when it recurs. Times are by our clock, ms. */
 export type FaultSeries = Recurrence &

@@ -3,16 +3,18 @@
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-const isSame = (a: unknown, b: unknown): boolean => {
+const isDeepEqual = (a: unknown, b: unknown): boolean => {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b)) return false;
   if (Array.isArray(a))
-    return Array.isArray(b) && a.length === b.length && a.every((one, index) => isSame(one, b[index]));
+    return (
+      Array.isArray(b) && a.length === b.length && a.every((value, index) => isDeepEqual(value, b[index]))
+    );
   if (a instanceof Map)
     return (
       b instanceof Map &&
       a.size === b.size &&
-      [...a].every(([key, one]) => b.has(key) && isSame(one, b.get(key)))
+      [...a].every(([key, value]) => b.has(key) && isDeepEqual(value, b.get(key)))
     );
   return hasSameFields(a, b);
 };
@@ -22,18 +24,18 @@ const hasSameFields = (
   a: Readonly<Record<string, unknown>>,
   b: Readonly<Record<string, unknown>>,
 ): boolean => {
-  let surplus = 0;
+  let keyCountDifference = 0;
   for (const key in a) {
-    if (!isSame(a[key], b[key])) return false;
-    surplus += 1;
+    if (!isDeepEqual(a[key], b[key])) return false;
+    keyCountDifference += 1;
   }
-  for (const _ in b) surplus -= 1;
-  return surplus === 0;
+  for (const _ in b) keyCountDifference -= 1;
+  return keyCountDifference === 0;
 };
 
 /** The previous value when the next one is deeply equal to it (plain objects, arrays and maps), else the next one. */
 export const share = <T>(previous: T | undefined, next: T): T =>
-  previous !== undefined && isSame(previous, next) ? previous : next;
+  previous !== undefined && isDeepEqual(previous, next) ? previous : next;
 
 /** The same for a map: equal values keep their identity, and so does the map when all of its values are equal. */
 export const shareMap = <K, V>(
@@ -41,7 +43,8 @@ export const shareMap = <K, V>(
   next: ReadonlyMap<K, V>,
 ): ReadonlyMap<K, V> => {
   if (previous === undefined) return next;
-  const kept = new Map([...next].map(([key, value]) => [key, share(previous.get(key), value)]));
-  const isWhole = previous.size === kept.size && [...kept].every(([key, one]) => one === previous.get(key));
-  return isWhole ? previous : kept;
+  const merged = new Map([...next].map(([key, value]) => [key, share(previous.get(key), value)]));
+  const isUnchanged =
+    previous.size === merged.size && [...merged].every(([key, value]) => value === previous.get(key));
+  return isUnchanged ? previous : merged;
 };

@@ -5,5 +5,8 @@ export const sortByScores = <Item>(
 ): readonly Item[] =>
   items
     .map((item) => ({ item, scores: scoresOf(item).map(Number) }))
-    .toSorted((a, b) => b.scores.map((score, index) => score - (a.scores[index] ?? 0)).find(Boolean) ?? 0)
+    .toSorted((a, b) => {
+      const differences = b.scores.map((score, index) => score - (a.scores[index] ?? 0));
+      return differences.find(Boolean) ?? 0;
+    })
     .map(({ item }) => item);

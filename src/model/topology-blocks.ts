@@ -41,7 +41,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `position`: the position in the replication log; of several such fields, the highest counts.
      * - `replicas`: how many replicas a leader feeds, or a JSONPath that finds each of them; none if it is absent.
      * - `replication-id`: identifies the history of the data; primaries that share an id belong to one group.
-     * - `info`: shown, not judged.
+     * - `info`: shown, not evaluated.
      */
     role: z.enum([
       'status',

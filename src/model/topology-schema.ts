@@ -25,13 +25,13 @@ const VALUES: blocks.ValueSchemas = {
 
 /** The schedule of a single check, if the configuration sets one; absent fields are the same as for all checks. */
 export type OwnSchedule = Pick<
-  Shape<z.ZodObject<typeof check>>,
+  Shape<z.ZodObject<typeof commonCheckKeys>>,
   'intervalMs' | 'isSecondary' | 'timeoutMs' | 'fall'
 >;
 
 export type CheckSpec = AnyCheck & OwnSchedule;
 
-const check = {
+const commonCheckKeys = {
   id: text,
   port: number,
   host: text.optional(),
@@ -40,7 +40,7 @@ const check = {
   anyAuthority: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
-  /** `intervalMs` applies only while the node is calm (see observe/poll/calm.ts); otherwise the common one does. */
+  /** `intervalMs` applies only while the node is stable (see observe/poll/calm.ts); otherwise the common one does. */
   isSecondary: z.boolean().optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
@@ -56,13 +56,13 @@ const SETTINGS: SettingSchemas = {
   name: () => text,
   flag: z.boolean(),
   integer: number,
-  choice: (words) => z.enum(words),
-  oneOrMore: (one) => z.array(one),
+  choice: (choices) => z.enum(choices),
+  oneOrMore: (item) => z.array(item),
   fields: z.array(blocks.fieldBlock(VALUES)).default([]),
 };
 
 const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
-  z.object({ kind: z.enum(names), ...check, ...settings(SETTINGS) }),
+  z.object({ kind: z.enum(names), ...commonCheckKeys, ...settings(SETTINGS) }),
 );
 type KindSchema = (typeof kindSchemas)[number];
 
@@ -136,27 +136,29 @@ const stepSchema = z.object({
 /** A first-boot oneshot unit. */
 export type Step = Shape<typeof stepSchema>;
 
-const doorSchema = z.object({
+const entryPointSchema = z.object({
   title: text,
   check: checkSchema,
-  /** The node from which the door is checked; this host if absent. */
+  /** The node from which the entry point is checked; this host if absent. */
   from: text.optional(),
-  /** Where the door was discovered. Absent for a user request that the operator has configured. */
+  /** Where the entry point was discovered. Absent for a user request that the operator has configured. */
   holder: z.object({ node: text, service: text.optional(), moves: z.boolean().optional() }).optional(),
-  /** The unit of another account that listens on the door's port. */
+  /** The unit of another account that listens on the entry point's port. */
   userUnit: text.optional(),
   /** The loss of this port is not an outage: no client was seen to use it, or its peers take over. */
   isMinor: z.literal(true).optional(),
 });
-/** An entry point of the cluster, checked as a new client would use it. Doors with the same title are redundant. */
-export type Door = Shape<typeof doorSchema>;
+/**
+ * An entry point of the cluster, checked as a new client would use it. Entry points with the same title are redundant.
+ */
+export type Door = Shape<typeof entryPointSchema>;
 
 export const topologySchema = z.object({
   ...blocks.topologyKeys(VALUES, stepSchema),
   title: text,
   /** In the documented order, which the screen keeps. */
   services: z.array(serviceSchema),
-  doors: z.array(doorSchema).optional(),
+  doors: z.array(entryPointSchema).optional(),
   /** No file describes the cluster: its services were found on its nodes, and some of what is known is a guess. */
   isFound: z.literal(true).optional(),
   /** The ports of some services have not been probed yet, so their health is known from systemd alone. */

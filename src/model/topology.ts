@@ -1,4 +1,7 @@
-/** The names, constants and types of a topology. */
+/**
+ * The names, constants and types of a topology, which describes a cluster's services, their checks and their
+ * dependencies. An entry point is an address at which users reach the cluster, such as a public URL.
+ */
 
 export type * from './topology-schema.ts';
 export type { UnitType } from './unit-type.ts';
@@ -17,7 +20,7 @@ export const PEER_PORT = 'peers';
 
 /** A real request costs more than a health check, and may take longer. */
 export const DOOR_SCHEDULE = { intervalMs: 5000, timeoutMs: 4000, slowMs: 2000 } as const;
-/** The placeholder for the service name in the check target of a door. No service can have this name. */
+/** The placeholder for the service name in the check target of an entry point. No service can have this name. */
 export const DOOR = '(door)';
 
 /** The level of the operating system's units, unless they name another one. */

@@ -1,4 +1,4 @@
-/** All units of a node, watched or not. They are neither judged nor recorded. */
+/** All units of a node, watched or not. They are neither evaluated nor recorded. */
 
 import type { NodeName } from './inventory.ts';
 import type { LogLine } from './observation.ts';

@@ -14,9 +14,9 @@ import type { UnitName } from './topology.ts';
 export type UnitPhase =
   'running' | 'reloading' | 'starting' | 'between-tries' | 'stopping' | 'failed' | 'inactive' | 'unknown';
 
-type Active = { readonly active?: string; readonly sub?: string };
+type ActiveState = { readonly active?: string; readonly sub?: string };
 
-export const phaseOf = ({ active, sub }: Active): UnitPhase => {
+export const phaseOf = ({ active, sub }: ActiveState): UnitPhase => {
   switch (active) {
     case 'active':
       return 'running';
@@ -39,26 +39,26 @@ export const phaseOf = ({ active, sub }: Active): UnitPhase => {
 // The following predicates are false for an undefined unit.
 
 /** The unit runs, and does not reload. */
-export const isRunning = (unit: Active | undefined): boolean => unit?.active === 'active';
+export const isRunning = (unit: ActiveState | undefined): boolean => unit?.active === 'active';
 
 /** Whether the service has running processes, unlike one that stays active after its process has exited. */
-export const hasProcesses = (unit: Active): boolean => isRunning(unit) && unit.sub === 'running';
+export const hasProcesses = (unit: ActiveState): boolean => isRunning(unit) && unit.sub === 'running';
 
-export const isUp = (unit: Active | undefined): boolean =>
+export const isUp = (unit: ActiveState | undefined): boolean =>
   unit !== undefined && (isRunning(unit) || phaseOf(unit) === 'reloading');
 
 /** The unit starts, or is between two tries. */
-export const isActivating = (unit: Active | undefined): boolean => unit?.active === 'activating';
+export const isActivating = (unit: ActiveState | undefined): boolean => unit?.active === 'activating';
 
-export const isInRestartDelay = (unit: Active | undefined): boolean =>
+export const isInRestartDelay = (unit: ActiveState | undefined): boolean =>
   unit !== undefined && phaseOf(unit) === 'between-tries';
 
-export const isStopping = (unit: Active | undefined): boolean => unit?.active === 'deactivating';
+export const isStopping = (unit: ActiveState | undefined): boolean => unit?.active === 'deactivating';
 
 /** Whether the unit is in systemd's `failed` state. See `isFailing` for one that systemd still retries. */
-export const hasFailed = (unit: Active | undefined): boolean => unit?.active === 'failed';
+export const hasFailed = (unit: ActiveState | undefined): boolean => unit?.active === 'failed';
 
-export const isInactive = (unit: Active | undefined): boolean => unit?.active === 'inactive';
+export const isInactive = (unit: ActiveState | undefined): boolean => unit?.active === 'inactive';
 
 /** Whether an automatic restart is due. From systemd 254 on, the unit is briefly inactive or failed before it. */
 export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('auto-restart');
@@ -66,38 +66,40 @@ export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('
 /** The unit's start has got as far as `ExecStart=`. */
 export const runsMainCommand = ({ sub }: UnitFacts): boolean => sub === 'start';
 
-type Load = { readonly load?: string };
+type LoadState = { readonly load?: string };
 
-export const isLoaded = (unit: Load | undefined): boolean => unit?.load === 'loaded';
+export const isLoaded = (unit: LoadState | undefined): boolean => unit?.load === 'loaded';
 
-export const isMissing = (unit: Load | undefined): boolean => unit?.load === 'not-found';
+export const isMissing = (unit: LoadState | undefined): boolean => unit?.load === 'not-found';
 
-export const isMasked = (unit: Load | undefined): boolean => unit?.load === 'masked';
+export const isMasked = (unit: LoadState | undefined): boolean => unit?.load === 'masked';
 
 /** Whether the unit was deleted or masked, as is done with a first-boot step that is no longer needed. */
-export const isRemoved = (unit: Load): boolean => isMissing(unit) || isMasked(unit);
+export const isRemoved = (unit: LoadState): boolean => isMissing(unit) || isMasked(unit);
 
-export const hasBrokenFile = ({ load }: Load): boolean => load === 'error' || load === 'bad-setting';
+export const hasBrokenFile = ({ load }: LoadState): boolean => load === 'error' || load === 'bad-setting';
 
 /** Whether `systemctl show` cannot print the unit, so that nothing is known about it. */
-export const isUnreadable = (unit: Load | undefined): boolean => unit?.load === 'unreadable';
+export const isUnreadable = (unit: LoadState | undefined): boolean => unit?.load === 'unreadable';
 
 /** An instance of a template that systemd has dropped from its memory. */
-export const isUnloaded = (unit: Load | undefined): boolean => unit?.load === 'unloaded';
+export const isUnloaded = (unit: LoadState | undefined): boolean => unit?.load === 'unloaded';
 
 /** The unit belongs to an account whose own systemd does not run. */
-export const lacksManager = (unit: Load | undefined): boolean => unit?.load === 'no-manager';
+export const lacksManager = (unit: LoadState | undefined): boolean => unit?.load === 'no-manager';
 
 /** Whether the unit exists on the node, and its state can be read. */
-export const isReported = (unit: Load): boolean => !isMissing(unit) && !isUnreadable(unit);
+export const isReported = (unit: LoadState): boolean => !isMissing(unit) && !isUnreadable(unit);
 
 /** Why systemd cannot run a unit at all; undefined when it can. */
 export const loadFaultOf = ({
   load,
   isFrozen,
-}: Load & Pick<UnitFacts, 'isFrozen'>): LoadFaultKind | undefined => {
+}: LoadState & Pick<UnitFacts, 'isFrozen'>): LoadFaultKind | undefined => {
   if (isFrozen === true) return 'frozen';
-  return (['not-found', 'masked', 'bad-setting', 'error', 'no-manager'] as const).find((one) => one === load);
+  return (['not-found', 'masked', 'bad-setting', 'error', 'no-manager'] as const).find(
+    (state) => state === load,
+  );
 };
 
 /** Also for a unit that is enabled until the next boot only. */
@@ -153,12 +155,17 @@ export const failedBeforeProgram = ({ result }: Result): boolean => result === '
 export const hasCommandFailed = ({ result }: Result): boolean =>
   ['exit-code', 'signal', 'core-dump', 'timeout'].includes(result);
 
-const [SIGABRT, SIGKILL] = [6, 9];
+const SIGABRT = 6;
+const SIGKILL = 9;
+
+/** The values of `exitHow`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal. */
+const CLD_EXITED = 1;
+const CLD_KILLED = 2;
 
 /** Whether the process ended by itself. If it was killed from outside, its last log lines are not the reason. */
 export const hasGivenUp = ({ result, exitCode, exitHow }: Result): boolean =>
   ['core-dump', 'start-limit-hit', 'protocol', 'resources'].includes(result) ||
-  (result === 'exit-code' && !(exitHow === 2 && exitCode === SIGKILL)) ||
+  (result === 'exit-code' && !(exitHow === CLD_KILLED && exitCode === SIGKILL)) ||
   (result === 'signal' && exitCode === SIGABRT);
 
 /** How the unit's last run ended, reduced to the displayed fields, so that equal texts are equal values. */
@@ -166,15 +173,17 @@ export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }
   result,
   ...(failedCommand !== undefined && { failedCommand }),
   exitCode,
-  exitHow: result === 'start-limit-hit' || (result === 'exit-code' && exitHow === 2) ? exitHow : undefined,
+  exitHow:
+    result === 'start-limit-hit' || (result === 'exit-code' && exitHow === CLD_KILLED) ? exitHow : undefined,
   type: result === 'protocol' ? type : undefined,
   ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
 });
 
 /** Whether the unit is failing because a signal ended its last run. */
 export const wasKilled = (unit: UnitFacts): boolean => {
-  const { result = '', exitHow = 1 } = (isCrashing(unit) ? unit.crashes?.end : undefined) ?? endOf(unit);
-  return isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || exitHow > 1);
+  const { result = '', exitHow = CLD_EXITED } =
+    (isCrashing(unit) ? unit.crashes?.end : undefined) ?? endOf(unit);
+  return isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || exitHow > CLD_EXITED);
 };
 
 /** The exit codes with which a wrapper such as conmon or a shell reports that a signal has ended its program. */
@@ -182,7 +191,10 @@ const EXIT_OF_SIGNAL = { SIGTERM: 143, SIGKILL: 137 } as const;
 
 /** Whether the unit is marked failed only because its program reported this signal as an exit code. */
 export const hasPassedOn = (signal: keyof typeof EXIT_OF_SIGNAL, unit: UnitFacts): boolean =>
-  hasFailed(unit) && exitedWithError(unit) && unit.exitHow === 1 && unit.exitCode === EXIT_OF_SIGNAL[signal];
+  hasFailed(unit) &&
+  exitedWithError(unit) &&
+  unit.exitHow === CLD_EXITED &&
+  unit.exitCode === EXIT_OF_SIGNAL[signal];
 
 /** A program that gives up within this time has failed to start, even if systemd called it active. */
 const START_MS = 30_000;
@@ -206,14 +218,15 @@ export const isOnCall = ({ active, triggers = [] }: UnitFacts): boolean =>
 export const stalledTimer = (unit: UnitFacts): TriggerUnit | undefined => {
   const { triggers = [] } = unit;
   if (unit.sub === 'exited') return triggers.find(({ repeatingSub }) => repeatingSub === 'running');
-  if (!isOnCall(unit) || hasJob(unit) || triggers.some((one) => one.nextMs ?? one.nextDate)) return undefined;
+  if (!isOnCall(unit) || hasJob(unit) || triggers.some((trigger) => trigger.nextMs ?? trigger.nextDate))
+    return undefined;
   return triggers.find(({ repeatingSub }) => repeatingSub === 'elapsed');
 };
 
 /** Whether the main process was killed or failed, while `ExitType=cgroup` or `RemainAfterExit=` keeps the unit up. */
 export const hasLostMainProcess = (unit: UnitFacts): boolean => {
   const { type, mainPid, exitHow = 0 } = unit;
-  const hasEndedBadly = exitHow > 1 || (exitHow === 1 && !hasSucceeded(unit));
+  const hasEndedBadly = exitHow > CLD_EXITED || (exitHow === CLD_EXITED && !hasSucceeded(unit));
   return isRunning(unit) && type !== 'oneshot' && mainPid === undefined && hasEndedBadly;
 };
 
@@ -223,7 +236,8 @@ export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
 
 /** Whether the unit is a timer's job. A job without `Type=oneshot` is recognised only while it is inactive. */
 export const isRunnableJob = (unit: UnitFacts): boolean =>
-  isRecurring(unit) || (isOnCall(unit) && (unit.triggers ?? []).some((one) => one.unit.endsWith('.timer')));
+  isRecurring(unit) ||
+  (isOnCall(unit) && (unit.triggers ?? []).some((trigger) => trigger.unit.endsWith('.timer')));
 
 /**
  * Whether the unit is inactive without a fault, and nothing will start it. From systemd 254 on, a unit is also briefly
@@ -237,8 +251,8 @@ export const isForgotten = (unit: UnitFacts): boolean => unit.load === 'unloaded
 
 /** The units of a service without those that systemd has forgotten; all of them if it has forgotten all. */
 export const inService = (units: readonly UnitFacts[]): readonly UnitFacts[] => {
-  const remembered = units.filter((unit) => !isForgotten(unit));
-  return remembered.length === 0 ? units : remembered;
+  const loadedUnits = units.filter((unit) => !isForgotten(unit));
+  return loadedUnits.length === 0 ? units : loadedUnits;
 };
 
 /** Whether the unit is down, and systemd will not start it, as after a stop that a dependency propagated. */
@@ -317,7 +331,7 @@ const hasRun = (unit: UnitFacts): boolean =>
   unit.active === 'inactive' &&
   unit.activeEnterMs === undefined &&
   unit.result === 'success' &&
-  unit.exitHow === 1 &&
+  unit.exitHow === CLD_EXITED &&
   unit.exitCode === 0;
 
 /**
@@ -325,24 +339,24 @@ const hasRun = (unit: UnitFacts): boolean =>
  * there is none. systemd then starts what requires it. An unmet `Assert…=` is a failure.
  */
 export const isStartDone = (unit: UnitFacts): boolean => {
-  const by = skippedBy(unit);
-  return by === undefined ? hasRun(unit) : by === 'condition';
+  const skipReason = skippedBy(unit);
+  return skipReason === undefined ? hasRun(unit) : skipReason === 'condition';
 };
 
 /** A boot counts as over after this time, because one hanging job can keep systemd "starting" for ever, ms. */
 export const BOOT_MAX_MS = 900_000;
 
-const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'maintenance', 'stopping']);
+const AFTER_BOOT_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'maintenance', 'stopping']);
 
 /** Whether the boot has finished. If systemd reports no system state, that is when no job is queued any more. */
 export const isBootOver = (snapshot: NodeUnits): boolean =>
   snapshot.systemState === undefined
     ? snapshot.units.every((unit) => !hasJob(unit) || isRecurring(unit))
-    : OVER_STATES.has(snapshot.systemState);
+    : AFTER_BOOT_STATES.has(snapshot.systemState);
 
 /**
  * A snapshot older than this is not used, ms. The limit is generous because systemd is polled less often than
- * endpoints, and over a link that reconnects with backoff.
+ * endpoints, and over a connection that reconnects with backoff.
  */
 export const SNAPSHOT_FRESH_MS = 45_000;
 
@@ -361,22 +375,22 @@ export const elapsedOnNode = (
     : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
 
 /** A soft reboot counts as a boot. */
-export const isNewBoot = (now: NodeUnits, before: NodeUnits | undefined): boolean =>
-  now.bootId !== before?.bootId || (now.softReboots ?? 0) > (before?.softReboots ?? 0);
+export const isNewBoot = (current: NodeUnits, previous: NodeUnits | undefined): boolean =>
+  current.bootId !== previous?.bootId || (current.softReboots ?? 0) > (previous?.softReboots ?? 0);
 
-type System = Pick<NodeUnits, 'systemState'>;
+type SystemState = Pick<NodeUnits, 'systemState'>;
 
-export const isSystemBooting = ({ systemState }: System): boolean =>
+export const isSystemBooting = ({ systemState }: SystemState): boolean =>
   systemState === 'initializing' || systemState === 'starting';
 
 /** The boot is over, and the node is neither in rescue mode nor shutting down. */
-export const isSystemUp = ({ systemState }: System): boolean =>
+export const isSystemUp = ({ systemState }: SystemState): boolean =>
   systemState === 'running' || systemState === 'degraded';
 
 /** Whether some unit has failed, watched or not. */
-export const isSystemDegraded = ({ systemState }: System): boolean => systemState === 'degraded';
+export const isSystemDegraded = ({ systemState }: SystemState): boolean => systemState === 'degraded';
 
-export const isSystemStopping = ({ systemState }: System): boolean => systemState === 'stopping';
+export const isSystemStopping = ({ systemState }: SystemState): boolean => systemState === 'stopping';
 
 /** Resolves aliases to the real unit names, which are those that the journal uses. */
 export const realNames = (

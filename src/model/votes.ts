@@ -20,7 +20,7 @@ export const INACTIVE = 'inactive';
 export const ROLE_WORDS: readonly string[] = [...ROLES.keys(), INACTIVE];
 
 /** The role that a word in an answer or a topology means; undefined for an unknown word. */
-export const raftRole = (word: string): RaftRole | undefined => ROLES.get(word.toLowerCase());
+export const raftRole = (name: string): RaftRole | undefined => ROLES.get(name.toLowerCase());
 
 /** A learner only copies the log, and a removed member has left the group. */
 export const isVotelessRole = (role: RaftRole): boolean => role === 'learner' || role === 'removed';
@@ -40,6 +40,6 @@ export const leadsOrFollows = ({ raft }: Member): boolean => raft === 'leader' |
  * never joined. Otherwise an election is under way, in which every voter that answers may take part.
  */
 export const votesAmong = <T extends Member>(members: readonly T[], needed: number): readonly T[] => {
-  const settled = members.filter(leadsOrFollows);
-  return settled.length >= needed ? settled : members.filter(isVoting);
+  const leadersAndFollowers = members.filter(leadsOrFollows);
+  return leadersAndFollowers.length >= needed ? leadersAndFollowers : members.filter(isVoting);
 };

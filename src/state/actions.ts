@@ -1,4 +1,7 @@
-/** Lists the actions and rollouts to report, and the jobs in the queues of the nodes' systemd. */
+/**
+ * Lists the rollouts whose progress or result the screen reports, and the jobs in systemd's queue on each node. A
+ * rollout is one action, or several that the operator has confirmed together.
+ */
 
 import type { ActionTarget } from '../model/action.ts';
 import { unitLabel } from '../model/actions/action-name.ts';
@@ -26,10 +29,10 @@ export const ownRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =
 
 /** Acknowledges the result of every ended rollout. Returns the same state if all are acknowledged already. */
 export const noteEnds = (state: AppState): AppState => {
-  const ended = state.rollouts.filter(hasEnded).map(({ id }) => id);
-  if (state.interrupted !== undefined) ended.push(state.interrupted.id);
-  if (ended.every((id) => state.ui.noted.has(id))) return state;
-  return withUi(state, { noted: new Set(ended) });
+  const endedIds = state.rollouts.filter(hasEnded).map(({ id }) => id);
+  if (state.interrupted !== undefined) endedIds.push(state.interrupted.id);
+  if (endedIds.every((id) => state.ui.noted.has(id))) return state;
+  return withUi(state, { noted: new Set(endedIds) });
 };
 
 /** Acknowledges the end of the rollout under the cursor, because its details were on the screen. */

@@ -11,18 +11,18 @@ import type { AppState } from './state.ts';
 /** True if most nodes are booting and nothing else is wrong. A restart of one service or node does not count. */
 const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
   if (cluster.verdict !== 'starting' && cluster.verdict !== 'late') return false;
-  const booting = [...facts.units.values()].filter(isSystemBooting);
-  return 2 * booting.length > cluster.nodes.size;
+  const bootingNodes = [...facts.units.values()].filter(isSystemBooting);
+  return 2 * bootingNodes.length > cluster.nodes.size;
 };
 
 /** True if the operator has not navigated, filtered or marked, and has no dialog, pause or action in progress. */
 const isIdle = (state: AppState): boolean => {
   const { stack, remembered, dialog, palette, filter, marks, away } = state.ui;
   const hasMoved = stack.length > 1 || remembered.size > 0 || stack[0].anchor !== undefined;
-  const hasNarrowed = filter.editing || filter.text !== '' || marks.size > 0;
+  const hasFilterOrMarks = filter.editing || filter.text !== '' || marks.size > 0;
   const isBusy =
     away || (dialog ?? palette ?? state.held) !== undefined || ownRunningRollouts(state).length > 0;
-  return !hasMoved && !hasNarrowed && !isBusy;
+  return !hasMoved && !hasFilterOrMarks && !isBusy;
 };
 
 /** True if the first-boot view would hide a fault: the boot is over, or a cause hides the state of instances. */

@@ -1,4 +1,7 @@
-/** Provides the rows of the first-boot view, and which node is unfolded in it. */
+/**
+ * Provides the rows of the first-boot view. The view has a matrix with a row for each node or group of nodes, and below
+ * it a chart with a row for each service or step of one node, the unfolded node.
+ */
 
 import type { BootEntry, BootState, NodeBoot } from '../diagnose/first-boot/model.ts';
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
@@ -11,25 +14,25 @@ import { nodeRowId, targetOf, unitSubject } from './subjects.ts';
 export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
 
 /** From this body height on, services outside the boot chain also get a row each in the chart. */
-const ALL_FROM_ROWS = 26;
+const ALL_ENTRIES_FROM_ROWS = 26;
 /** A node with at most this many entries lists them all, whatever the height. */
 const FEW_LINES = 8;
 /** Worst first. */
-const FAULTS: readonly BootState[] = ['failed', 'left-behind', 'late'];
+const FAULT_STATES: readonly BootState[] = ['failed', 'left-behind', 'late'];
 
 /** A service or step with a row of its own. */
 type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
 
 /** The rows of a node's chart. The targets at both ends of the chain have none. */
 export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): readonly BootLine[] => {
-  const all = entries.flatMap((entry) => {
+  const lines = entries.flatMap((entry) => {
     const id = unitSubject(state, entry.unit, node);
     return id === undefined ? [] : [{ id, entry }];
   });
-  if (state.ui.bodyRows >= ALL_FROM_ROWS || all.length <= FEW_LINES) return all;
-  const hasChain = all.some(({ entry }) => entry.inChain);
-  return all.filter(
-    ({ entry }) => !hasChain || entry.inChain || entry === at || FAULTS.includes(entry.state),
+  if (state.ui.bodyRows >= ALL_ENTRIES_FROM_ROWS || lines.length <= FEW_LINES) return lines;
+  const hasChain = lines.some(({ entry }) => entry.inChain);
+  return lines.filter(
+    ({ entry }) => !hasChain || entry.inChain || entry === at || FAULT_STATES.includes(entry.state),
   );
 };
 
@@ -57,28 +60,42 @@ export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
 export type MatrixRow = {
   readonly id: ResourceId;
   readonly nodes: readonly [NodeBoot, ...NodeBoot[]];
-  /** `alike`: nodes with the same problem. `rest`: the nodes without one. */
-  readonly kind: 'node' | 'alike' | 'rest';
+  /** `same-problem`: nodes with the same problem. `rest`: the nodes without one. */
+  readonly kind: 'node' | 'same-problem' | 'rest';
 };
 
-const REST = 'boot-group:rest';
+const HEALTHY_GROUP_ID = 'boot-group:rest';
 /** Up to this many nodes always get a row each. More nodes do so if they fill at most a third of the body. */
 const FEW_NODES = 5;
 
 const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: nodeRowId(boot.node), nodes: [boot], kind: 'node' });
 
-const PROBLEMS: readonly BootState[] = [...FAULTS, 'unknown'];
+const PROBLEM_STATES: readonly BootState[] = [...FAULT_STATES, 'unknown'];
 
 /** The node's first entry with the gravest problem. */
 export const problemOf = ({ entries }: NodeBoot): BootEntry | undefined =>
-  PROBLEMS.flatMap((problem) => entries.find(({ state }) => state === problem) ?? [])[0];
+  PROBLEM_STATES.flatMap((problem) => entries.find(({ state }) => state === problem) ?? [])[0];
 
 /** The id of the row that the node is folded into. The ids sort by the gravity of the problem. */
 const groupId = (boot: NodeBoot): ResourceId => {
   const entry = problemOf(boot);
   return entry === undefined
-    ? REST
-    : `boot-group:${PROBLEMS.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
+    ? HEALTHY_GROUP_ID
+    : `boot-group:${PROBLEM_STATES.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
+};
+
+/** Returns the row of a group, followed by those of its visible members. A single node needs no group row. */
+const rowsOfGroup = (state: AppState, id: ResourceId, members: readonly NodeBoot[]): readonly MatrixRow[] => {
+  const [first, ...others] = members;
+  if (first === undefined || others.length === 0) return members.map(nodeRow);
+  const groupRow: MatrixRow = {
+    id,
+    nodes: [first, ...others],
+    kind: id === HEALTHY_GROUP_ID ? 'rest' : 'same-problem',
+  };
+  // The node under the cursor keeps its row, or the next action would apply to another node.
+  const isVisible = (row: MatrixRow): boolean => state.ui.unfolded.has(id) || row.id === anchoredRow(state);
+  return [groupRow, ...members.map(nodeRow).filter(isVisible)];
 };
 
 /**
@@ -88,25 +105,16 @@ const groupId = (boot: NodeBoot): ResourceId => {
 export const matrixRows = (state: AppState): readonly MatrixRow[] => {
   const { nodes, heldBy } = bootOf(state);
   if (nodes.length <= Math.max(FEW_NODES, state.ui.bodyRows / 3)) return nodes.map(nodeRow);
-  const unfolded = unfoldedBoot(state);
-  const isApart = (boot: NodeBoot): boolean => boot === unfolded || boot.node === heldBy?.node;
-  const groups = [
-    ...Map.groupBy(
-      nodes.filter((boot) => !isApart(boot)),
-      groupId,
-    ),
-  ]
+  const unfoldedNode = unfoldedBoot(state);
+  const isUngrouped = (boot: NodeBoot): boolean => boot === unfoldedNode || boot.node === heldBy?.node;
+  const groups = Map.groupBy(
+    nodes.filter((boot) => !isUngrouped(boot)),
+    groupId,
+  );
+  const groupedRows = [...groups]
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
-    .flatMap(([id, members]): readonly MatrixRow[] => {
-      const [first, ...others] = members;
-      if (first === undefined || others.length === 0) return members.map(nodeRow);
-      const row: MatrixRow = { id, nodes: [first, ...others], kind: id === REST ? 'rest' : 'alike' };
-      // The node under the cursor keeps its row, or the next action would apply to another node.
-      const isListed = (one: MatrixRow): boolean =>
-        state.ui.unfolded.has(id) || one.id === anchoredRow(state);
-      return [row, ...members.map(nodeRow).filter(isListed)];
-    });
-  return [...nodes.filter(isApart).map(nodeRow), ...groups];
+    .flatMap(([id, members]) => rowsOfGroup(state, id, members));
+  return [...nodes.filter(isUngrouped).map(nodeRow), ...groupedRows];
 };
 
 /** Returns the row ids of the matrix, followed by those of the unfolded node's steps. */
@@ -137,8 +145,8 @@ export const bootText = (state: AppState, id: ResourceId | undefined): string | 
   if (node !== undefined) return nodeText(node);
   const group = matrixRows(state).find((one) => one.id === id)?.nodes;
   if (group !== undefined) {
-    const ready = group.filter(({ done, entries }) => done === entries.length);
-    return `${nodeRanges(group.map((one) => one.node))} boot: ${ready.length} of ${group.length} ready`;
+    const readyNodes = group.filter(({ done, entries }) => done === entries.length);
+    return `${nodeRanges(group.map((one) => one.node))} boot: ${readyNodes.length} of ${group.length} ready`;
   }
   const boot = unfoldedBoot(state);
   const entry = boot && bootLines(state, boot).find((line) => line.id === id)?.entry;

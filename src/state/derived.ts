@@ -34,11 +34,12 @@ export const whileSame = <Value>(
   inputsOf: (state: AppState) => readonly unknown[],
   compute: (state: AppState) => Value,
 ) => {
-  let last: { readonly inputs: readonly unknown[]; readonly value: Value } | undefined;
+  let cached: { readonly inputs: readonly unknown[]; readonly value: Value } | undefined;
   return (state: AppState): Value => {
     const inputs = inputsOf(state);
-    if (!last?.inputs.every((input, at) => input === inputs[at])) last = { inputs, value: compute(state) };
-    return last.value;
+    if (!cached?.inputs.every((input, index) => input === inputs[index]))
+      cached = { inputs, value: compute(state) };
+    return cached.value;
   };
 };
 
@@ -66,7 +67,7 @@ export const nextStepsOf = (state: AppState): readonly NextStep[] => plannedStep
 
 export const nextStepId = (step: NextStep): ResourceId => `next:${step.id}`;
 
-const ADD_CHECKS = 'add health checks to the topology file, which plasmatop discover writes';
+const ADD_CHECKS_REMEDY = 'add health checks to the topology file, which plasmatop discover writes';
 
 /** The blind spots that the header counts, with what discovery has not found, and the lack of health checks. */
 export const blindSpotListOf = oncePer(
@@ -76,8 +77,9 @@ export const blindSpotListOf = oncePer(
     const undiscovered = cluster.findings.flatMap(({ kind, summary }) =>
       kind === 'not-found' ? { text: summary } : [],
     );
-    const depth = cluster.topology.isAsking ? undefined : depthOf(watchedServices(cluster));
-    const unchecked = depth === undefined ? [] : [{ text: depth, remedy: ADD_CHECKS }];
-    return [...clusterBlindSpots(cluster), ...undiscovered, ...unchecked];
+    const coverageText = cluster.topology.isAsking ? undefined : depthOf(watchedServices(cluster));
+    const missingChecks =
+      coverageText === undefined ? [] : [{ text: coverageText, remedy: ADD_CHECKS_REMEDY }];
+    return [...clusterBlindSpots(cluster), ...undiscovered, ...missingChecks];
   },
 );

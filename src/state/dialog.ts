@@ -1,4 +1,7 @@
-/** Handles the open confirmation: what it asks for, the text typed into it, and the effect of the answer. */
+/**
+ * Handles the open confirmation dialog: the input that it needs, changes of its plan, and the effect of confirming. A
+ * dialog accepts a yes only after it was on screen while no key was pressed, so that typing ahead confirms nothing.
+ */
 
 import { coversPlan } from '../act/plan/consent.ts';
 import { isAdHoc } from '../model/actions/own-command.ts';
@@ -10,7 +13,7 @@ import { type Change, withEffect, withTerminalLent, withUi } from './outcome.ts'
 import type { AppState, Dialog, Ui, Why } from './state.ts';
 import { previewFor } from './unit-preview.ts';
 
-const TYPED_MAX = 80;
+const TYPED_NAME_MAX = 80;
 const REASON_MAX = 200;
 
 /** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
@@ -37,7 +40,7 @@ export const askedOf = (dialog: Dialog): unknown =>
   dialog.kind === 'confirm' ? (dialog.asked ?? dialog.plan) : dialog.kind;
 
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
-const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
+const isArmed = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
 
 /** Says why a key came too early for the confirmation. */
 const notReadyText = (dialog: Dialog | undefined): string =>
@@ -50,44 +53,54 @@ export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { r
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
 /**
+ * True if the operator has probably read the plan: a yes was offered, or a reason is being typed. This is false during
+ * the first poll of the nodes, so the details that it adds to the plan need no acknowledgement.
+ */
+const hasOperatorRead = (dialog: Dialog): boolean =>
+  isArmed(dialog) || (!dialog.awaitsNodes && Boolean(dialog.why?.text));
+
+/** True if the new plan has the same refusals and the same name to type, and does not go beyond the old plan. */
+const needsSameConfirmation = (oldPlan: RolloutPlan, newPlan: RolloutPlan): boolean =>
+  oldPlan.refusals.join() === newPlan.refusals.join() &&
+  oldPlan.typed === newPlan.typed &&
+  coversPlan(oldPlan, newPlan);
+
+/**
  * Replaces the plan in the dialog by its new version. If that goes beyond the plan that the operator has read, no yes
  * counts until the change is acknowledged. A delay would not do, because the operator may have looked away.
  */
 export const replanned = (
   state: AppState,
-  { of, plan }: { readonly of: RolloutPlan; readonly plan: RolloutPlan },
+  { of: oldPlan, plan }: { readonly of: RolloutPlan; readonly plan: RolloutPlan },
 ): Dialog | undefined => {
   const { dialog } = state.ui;
-  if (dialog?.kind !== 'confirm' || dialog.plan !== of) return dialog;
-  const wasRefused = of.refusals.length > 0;
+  if (dialog?.kind !== 'confirm' || dialog.plan !== oldPlan) return dialog;
+  const wasRefused = oldPlan.refusals.length > 0;
   const isAllowed = plan.refusals.length === 0;
-  // The details that the nodes send just after the dialog has opened arrive before a yes is offered.
-  const wasRead = !wasRefused && (isSeen(dialog) || (!dialog.awaitsNodes && Boolean(dialog.why?.text)));
-  const read = dialog.read ?? (wasRead ? of : undefined);
-  const hasChanged = isAllowed && read !== undefined && !coversPlan(read, plan);
-  const isSameQuestion =
-    of.refusals.join() === plan.refusals.join() &&
-    of.typed === plan.typed &&
-    hasChanged === (dialog.update === 'changed') &&
-    coversPlan(of, plan);
-  if (isSameQuestion) return { ...dialog, plan, read, asked: dialog.asked ?? of };
+  const reviewedPlan = dialog.read ?? (!wasRefused && hasOperatorRead(dialog) ? oldPlan : undefined);
+  const needsReview = isAllowed && reviewedPlan !== undefined && !coversPlan(reviewedPlan, plan);
+  const neededReview = dialog.update === 'changed';
+  if (needsReview === neededReview && needsSameConfirmation(oldPlan, plan))
+    return { ...dialog, plan, read: reviewedPlan, asked: dialog.asked ?? oldPlan };
+
+  // A new confirmation begins. Only the typed reason is kept.
   const why = isAllowed ? (dialog.why ?? whyOf(state).why) : undefined;
-  const allowed = isAllowed && wasRefused ? 'allowed' : undefined;
+  const refusalUpdate = isAllowed && wasRefused ? 'allowed' : undefined;
   return {
     ...dialog,
     plan,
-    read,
+    read: reviewedPlan,
     asked: plan,
     why,
     typed: '',
     page: 0,
-    update: hasChanged ? 'changed' : allowed,
+    update: needsReview ? 'changed' : refusalUpdate,
   };
 };
 
 /** True if the changed plan has been on the screen, otherwise why the change cannot be acknowledged yet. */
 export const mayAcknowledge = ({ ui: { dialog } }: AppState): true | string =>
-  (dialog !== undefined && isSeen(dialog)) || notReadyText(dialog);
+  (dialog !== undefined && isArmed(dialog)) || notReadyText(dialog);
 
 /** Makes the changed plan the one that a yes refers to. */
 export const acknowledgeChange = (state: AppState): AppState => {
@@ -115,15 +128,17 @@ export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dial
     return { ...dialog, why: { text: [...text].slice(0, REASON_MAX).join(''), given: false } };
   }
   if (dialog.kind !== 'confirm' || awaitedInput(dialog) !== 'typed') return dialog;
-  return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_MAX).join('') };
+  return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_NAME_MAX).join('') };
 };
 
 /** Opens `dialog`, or closes the open dialog if it is undefined. */
 export const withDialog = (state: AppState, dialog?: Dialog): AppState => withUi(state, { dialog });
 
-export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
+export const turnDialog = (state: AppState, direction: 1 | -1): AppState => {
   const { dialog } = state.ui;
-  return dialog?.kind === 'confirm' ? withDialog(state, { ...dialog, page: (dialog.page ?? 0) + by }) : state;
+  return dialog?.kind === 'confirm'
+    ? withDialog(state, { ...dialog, page: (dialog.page ?? 0) + direction })
+    : state;
 };
 
 export const toggleInFull = (dialog: Dialog | undefined): Dialog | undefined =>
@@ -154,7 +169,7 @@ export const isAnswerable = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unread
     if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
   }
   if (unreadable !== undefined) return unreadable;
-  return isSeen(dialog) || notReadyText(dialog);
+  return isArmed(dialog) || notReadyText(dialog);
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */
@@ -162,51 +177,51 @@ export const confirm = (state: AppState): Change => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can run unconfirmed.
   if (dialog === undefined || dialog.kind === 'maintenance' || isAnswerable(state.ui) !== true) return state;
-  const closed = withUi(state, { dialog: undefined });
+  const closedState = withUi(state, { dialog: undefined });
   if (dialog.kind === 'shell')
-    return withTerminalLent(closed, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
+    return withTerminalLent(closedState, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
   if (dialog.kind === 'steer') {
     const how = dialog.how === 'resume' ? 'resume' : 'abort';
-    return withEffect(closed, { kind: 'steer-rollout', id: dialog.id, how });
+    return withEffect(closedState, { kind: 'steer-rollout', id: dialog.id, how });
   }
   const { plan } = dialog;
-  const run = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
-  if (isAdHoc(plan.own)) return runAdHoc(closed, plan.own, run);
+  const runEffect = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
+  if (isAdHoc(plan.own)) return runAdHoc(closedState, plan.own, runEffect);
   const preview = previewFor(state, plan);
   return withEffect(
-    withUi(closed, { marks: new Set() }),
-    preview ? { ...run, kind: 'watch-and-run', unit: preview.unit, nodes: preview.nodes } : run,
+    withUi(closedState, { marks: new Set() }),
+    preview ? { ...runEffect, kind: 'watch-and-run', unit: preview.unit, nodes: preview.nodes } : runEffect,
   );
 };
 
 /** Longer than the pause between two letters of a typed word. */
 const QUIET_MS = 400;
-/** On a slow link, a user may press the key for no again within this time, because the screen has not changed yet. */
-const AGAIN_MS = 1500;
+/** On a slow connection, a user may press the key for no again within this time, before the screen changes. */
+const REPEATED_NO_MS = 1500;
 /** Longer than the auto-repeat interval of a key that is held down. */
-const REST_MS = 100;
+const CURSOR_REST_MS = 100;
 
-/** `of` identifies the wait: another value starts a new one. */
-type Wait = { readonly of: unknown; readonly ms: number };
+/** A wait for a pause in typing. `of` identifies the wait: another value restarts its timer. */
+type QuietWait = { readonly of: unknown; readonly ms: number };
 
-const isReady = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
+const canBeArmed = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
 
 /** Returns the present wait for a quiet keyboard, with its duration; undefined if nothing waits. */
-export const awaitedQuiet = ({ ui: { dialog, ignored, isMoving } }: AppState): Wait | undefined => {
-  if (dialog !== undefined && isReady(dialog) && !isSeen(dialog)) {
+export const awaitedQuiet = ({ ui: { dialog, ignored, isMoving } }: AppState): QuietWait | undefined => {
+  if (dialog !== undefined && canBeArmed(dialog) && !isArmed(dialog)) {
     return { of: askedOf(dialog), ms: QUIET_MS };
   }
-  if (ignored) return { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
-  return isMoving ? { of: 'cursor', ms: REST_MS } : undefined;
+  if (ignored) return { of: ignored, ms: ignored === 'answers' ? REPEATED_NO_MS : QUIET_MS };
+  return isMoving ? { of: 'cursor', ms: CURSOR_REST_MS } : undefined;
 };
 
 /** Ends the wait for a quiet keyboard: the confirmation accepts a yes, and keys are no longer ignored. */
 export const afterQuiet = (state: AppState): AppState => {
   const { dialog } = state.ui;
-  const isAsked = dialog !== undefined && isReady(dialog);
+  const shouldArm = dialog !== undefined && canBeArmed(dialog);
   return withUi(state, {
     ignored: undefined,
     isMoving: false,
-    ...(isAsked ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),
+    ...(shouldArm ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),
   });
 };

@@ -44,25 +44,25 @@ type LoadedField =
   | 'now';
 
 /** The time, and this process's own load by then: both decide how old data may be before it counts as stale. */
-type Now = { readonly nowMs: number; readonly load?: OwnLoad };
+type TimeAndLoad = { readonly nowMs: number; readonly load?: OwnLoad };
 
 export type AppEvent =
   /** One batch of facts. A poll round is one event, so that the screen is drawn once for it. */
-  | ({ readonly kind: 'observed'; readonly observations: readonly Observation[] } & Now)
+  | ({ readonly kind: 'observed'; readonly observations: readonly Observation[] } & TimeAndLoad)
   /** Time has passed: staleness, start-up times and notices are updated. */
-  | ({ readonly kind: 'tick' } & Now)
+  | ({ readonly kind: 'tick' } & TimeAndLoad)
   /** A moment of a recording replaces everything that is known. `isHeld`: it stays until the operator continues. */
   | { readonly kind: 'moment'; readonly moment: RecordedMoment; readonly isHeld: boolean }
-  /** The events soon after the shown moment of the past, newest first, and the operators' acts, oldest first. */
+  /** The events soon after the shown moment of the past, newest first, and the operators' actions, oldest first. */
   | { readonly kind: 'later'; readonly events: readonly ClusterEvent[]; readonly acts: readonly Act[] }
-  /** Replaces parts of the state that are loaded elsewhere, and that need no new judgement. */
+  /** Replaces parts of the state that are loaded elsewhere, and that need no new evaluation. */
   | { readonly kind: 'loaded'; readonly data: Partial<Pick<AppState, LoadedField>> }
   /** Carries the view, cursor and filter in `ui` over when the screen switches between the past and the present. */
   | { readonly kind: 'look-as'; readonly ui: Ui }
   | { readonly kind: 'fleet'; readonly report: FleetReport }
   | { readonly kind: 'action'; readonly action: Action }
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
-  /** The answer to the effect `plan`: opens the confirmation. */
+  /** The result of the effect `plan`: opens the confirmation. */
   | {
       readonly kind: 'planned';
       readonly plan: RolloutPlan;
@@ -75,7 +75,7 @@ export type AppEvent =
   | { readonly kind: 'recent'; readonly plan: RolloutPlan; readonly recent: readonly string[] }
   /** Lines for the logs view, and the status of their nodes. */
   | { readonly kind: 'logs'; readonly update: LogBatches }
-  /** The answer to the effect `read-remote-page`. */
+  /** The result of the effect `read-remote-page`. */
   | { readonly kind: 'remote-page'; readonly remotePage: RemotePage }
   /** A new configuration applies from now on. */
   | {

@@ -17,24 +17,24 @@ export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
 /** Aggregates figures. Most are summed; uptime is the minimum, durations the maximum, and errors the overall share. */
-export const together = (all: readonly Figures[]): Figures => {
-  const fold = (name: keyof Figures, join = (one: number, other: number) => one + other) => {
-    const values = all.map((figures) => figures[name]).filter((value) => value !== undefined);
-    return values.length === 0 ? undefined : values.reduce((one, other) => join(one, other));
+export const together = (parts: readonly Figures[]): Figures => {
+  const aggregate = (name: keyof Figures, combine = (one: number, other: number) => one + other) => {
+    const values = parts.map((figures) => figures[name]).filter((value) => value !== undefined);
+    return values.length === 0 ? undefined : values.reduce((one, other) => combine(one, other));
   };
-  const traffic = all.flatMap(({ requests, errors = 0 }) =>
+  const traffic = parts.flatMap(({ requests, errors = 0 }) =>
     requests === undefined ? [] : { perSecond: requests, failedShare: errors },
   );
   return {
-    requests: fold('requests'),
+    requests: aggregate('requests'),
     errors: traffic.length === 0 ? undefined : failedShareOf(traffic),
-    memory: fold('memory'),
-    cpu: fold('cpu'),
-    uptime: fold('uptime', Math.min),
-    disk: fold('disk'),
-    latency: fold('latency', Math.max),
-    p95: fold('p95', Math.max),
-    restarts: fold('restarts'),
+    memory: aggregate('memory'),
+    cpu: aggregate('cpu'),
+    uptime: aggregate('uptime', Math.min),
+    disk: aggregate('disk'),
+    latency: aggregate('latency', Math.max),
+    p95: aggregate('p95', Math.max),
+    restarts: aggregate('restarts'),
   };
 };
 
@@ -43,27 +43,28 @@ const usageOf = ({ usage }: NodeUnits, unit: UnitName): Figures => {
   return { memory, cpu };
 };
 
+/** The figures of every instance: the resource usage of its units, its traffic, and the latency of its checks. */
 export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<InstanceId, Figures> => {
   const { cluster, facts, nowMs } = shown(state);
   const services = new Map(state.topology.services.map((service) => [service.name, service]));
-  const figuresOf = ({ node, service: name }: InstanceState): Figures => {
+  const resourceFiguresOf = ({ node, service: name }: InstanceState): Figures => {
     const snapshot = freshPoll(facts.units.get(node), nowMs);
     const service = services.get(name);
     if (snapshot === undefined || service === undefined || !cluster.nodes.get(node)?.reachable) return {};
-    const ofUnits = unitsOf(service, snapshot).map((unit) => ({
+    const unitFigures = unitsOf(service, snapshot).map((unit) => ({
       ...(isUp(unit) && usageOf(snapshot, unit.unit)),
       uptime: isRunning(unit) ? elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) : undefined,
       restarts: unit.restarts,
     }));
-    return (ofUnits.length === 1 && ofUnits[0]) || together(ofUnits);
+    return (unitFigures.length === 1 && unitFigures[0]) || together(unitFigures);
   };
   const traffic = new Map(instanceTraffic(cluster).map((one) => [one.instance.id, one]));
-  const allFiguresOf = (one: InstanceState) => ({
-    ...figuresOf(one),
-    requests: traffic.get(one.id)?.perSecond,
-    errors: traffic.get(one.id)?.errorShare ?? traffic.get(one.id)?.failedShare,
-    p95: traffic.get(one.id)?.p95Ms,
-    latency: one.stale ? undefined : one.latencyMs,
+  const allFiguresOf = (instance: InstanceState) => ({
+    ...resourceFiguresOf(instance),
+    requests: traffic.get(instance.id)?.perSecond,
+    errors: traffic.get(instance.id)?.errorShare ?? traffic.get(instance.id)?.failedShare,
+    p95: traffic.get(instance.id)?.p95Ms,
+    latency: instance.stale ? undefined : instance.latencyMs,
   });
   return new Map([...cluster.instances].map(([id, instance]) => [id, allFiguresOf(instance)]));
 });
@@ -80,13 +81,14 @@ export const hostFigures = (state: AppState, node: NodeName): Figures => {
 /** Sorts by a figure in descending order, but by uptime in ascending order. Items without the figure come last. */
 export const sortedBy = <Item>(
   items: readonly Item[],
-  by: Figure,
+  figure: Figure,
   figuresOf: (item: Item) => Figures | undefined,
 ): readonly Item[] =>
   items
     .map((item) => {
-      const value = figuresOf(item)?.[by];
-      return { item, rank: value === undefined ? Number.MAX_VALUE : by === 'uptime' ? value : -value };
+      const value = figuresOf(item)?.[figure];
+      if (value === undefined) return { item, rank: Number.MAX_VALUE };
+      return { item, rank: figure === 'uptime' ? value : -value };
     })
     .toSorted((one, other) => one.rank - other.rank)
     .map(({ item }) => item);
@@ -101,10 +103,12 @@ const TREE_FIGURES = ['requests', 'errors', 'p95', ...UNIT_FIGURES] as const;
 
 /** The figures that any instance has now, or has had since the console opened. */
 export const measuredFigures = (state: AppState): ReadonlySet<keyof Figures> => {
-  const before = state.trends?.measured;
-  if (before?.size === TREE_FIGURES.length) return before;
-  const all = [...instanceFiguresOf(state).values()];
+  const previouslyMeasured = state.trends?.measured;
+  if (previouslyMeasured?.size === TREE_FIGURES.length) return previouslyMeasured;
+  const instanceFigures = [...instanceFiguresOf(state).values()];
   return new Set(
-    TREE_FIGURES.filter((name) => before?.has(name) || all.some((one) => one[name] !== undefined)),
+    TREE_FIGURES.filter(
+      (name) => previouslyMeasured?.has(name) || instanceFigures.some((one) => one[name] !== undefined),
+    ),
   );
 };

@@ -23,27 +23,28 @@ import { targetsBelow } from './subjects.ts';
  */
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | string => {
   const { cluster } = state;
-  const all = targetsBelow(state, refOf(selectedSubject(state)));
-  if (all.length === 0) return 'choose a service or a node first';
-  const faulty = [...cluster.causes, ...cluster.warnings]
-    .flatMap(({ subjects }) => all.filter((target) => subjects.some((one) => isSameSubject(one, target))))
+  const rowTargets = targetsBelow(state, refOf(selectedSubject(state)));
+  if (rowTargets.length === 0) return 'choose a service or a node first';
+  const faultyTargets = [...cluster.causes, ...cluster.warnings]
+    .flatMap(({ subjects }) =>
+      rowTargets.filter((target) => subjects.some((one) => isSameSubject(one, target))),
+    )
     .filter((target) => !maintenanceFor(cluster, target));
-  const active = activeMaintenance(cluster).filter(({ target }) =>
-    all.some((one) => isSameSubject(one, target)),
+  const activeEntries = activeMaintenance(cluster).filter(({ target }) =>
+    rowTargets.some((one) => isSameSubject(one, target)),
   );
-  const ends = active.length > 0 && faulty.length === 0;
-  const scopes = ends
-    ? active
-    : (faulty.length > 0 ? faulty : all).map((target) => maintenanceScope(cluster, target));
+  const ends = activeEntries.length > 0 && faultyTargets.length === 0;
+  const newTargets = faultyTargets.length > 0 ? faultyTargets : rowTargets;
+  const scopes = ends ? activeEntries : newTargets.map((target) => maintenanceScope(cluster, target));
   return { kind: 'maintenance', scopes, ends, why: { text: '', given: false } };
 };
 
 /** Parses the typed text as the reason, which may begin with a duration, as in "2h kernel". */
 export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): MaintenanceRequest => {
-  const words = (why?.text ?? '').trim().split(' ');
-  const typedMs = ends ? undefined : parseDuration(words[0] ?? '');
+  const tokens = (why?.text ?? '').trim().split(' ');
+  const typedMs = ends ? undefined : parseDuration(tokens[0] ?? '');
   const reason =
-    words
+    tokens
       .slice(typedMs ? 1 : 0)
       .join(' ')
       .trim() || undefined;
@@ -52,9 +53,9 @@ export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): Ma
     : { scopes, reason, forMs: Math.min(typedMs || DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS) };
 };
 
-/** Returns a notice about maintenance that was active in `before` and has expired by `now`; otherwise undefined. */
-export const runOutNotice = (before: Cluster, now: Cluster): string | undefined => {
-  const expired = activeMaintenance(before).filter(({ untilMs }) => untilMs <= now.atMs);
+/** Returns a notice about maintenance that was active in `previous` and has expired by `current`; otherwise undefined. */
+export const runOutNotice = (previous: Cluster, current: Cluster): string | undefined => {
+  const expired = activeMaintenance(previous).filter(({ untilMs }) => untilMs <= current.atMs);
   return expired.length === 0
     ? undefined
     : `maintenance has run out, faults page again: ${maintenanceNames(expired)}`;

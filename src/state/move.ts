@@ -1,4 +1,7 @@
-/** Moves the cursor, scrolls pages, and folds, unfolds or sorts rows. */
+/**
+ * Moves the cursor, scrolls pages, and folds, unfolds or sorts rows. A view's anchor is the row on which the operator
+ * has put the cursor. Without an anchor, the view chooses the row.
+ */
 
 import { sentenceList } from '../model/text/durations.ts';
 import { mainServices } from '../model/topology/graph.ts';
@@ -8,23 +11,23 @@ import { scrollLogs } from './logs/reduce.ts';
 import { type Outcome, withTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, selectedUnit, treeRowsOf } from './rows.ts';
 import { follow, locate, parentOf } from './selection.ts';
-import { type AppState, type Figure, isPage, topFrame, type ViewState } from './state.ts';
+import { type AppState, type Figure, isPage, topFrame, type Ui, type ViewState } from './state.ts';
 import { withFold } from './unfolded.ts';
 
 export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRows - 2);
 
-export const move = (state: AppState, by: number): AppState => {
+export const move = (state: AppState, delta: number): AppState => {
   const frame = topFrame(state.ui);
-  if (frame.view === 'logs') return scrollLogs(state, by);
+  if (frame.view === 'logs') return scrollLogs(state, delta);
   if (isPage(frame.view)) {
-    const scroll = Math.min(Math.max(frame.scroll + by, 0), state.ui.pageLines);
+    const scroll = Math.min(Math.max(frame.scroll + delta, 0), state.ui.pageLines);
     return withUi(withTop(state, { scroll }), { isMoving: true });
   }
   const ids = rowIds(state, frame);
-  const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + by, 0), ids.length - 1);
+  const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + delta, 0), ids.length - 1);
   // In these views the pane does not name its row, so it must follow the cursor without delay.
   const isMoving = frame.view !== 'steps' && frame.view !== 'first-boot';
-  return withUi(select(state, ids, index), { isMoving });
+  return withUi(selectIndex(state, ids, index), { isMoving });
 };
 
 /** Moves to the first row. Except in the tree and the boot view, the cursor stays on top when rows are added. */
@@ -32,15 +35,15 @@ export const toFirst = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, -Infinity);
   const ids = rowIds(state, frame);
-  const top = withTop(state, { anchor: undefined, scroll: 0 });
+  const scrolledToTop = withTop(state, { anchor: undefined, scroll: 0 });
   // Without an anchor, the cursor would follow the cause in the tree, and the slowest node in the boot view.
   return frame.view === 'tree' || frame.view === 'first-boot'
-    ? select(top, ids, locate(ids, undefined))
-    : top;
+    ? selectIndex(scrolledToTop, ids, locate(ids, undefined))
+    : scrolledToTop;
 };
 
 /** Puts the cursor on row `index` of the current view and scrolls it into view. */
-const select = (state: AppState, ids: readonly string[], index: number): AppState => {
+const selectIndex = (state: AppState, ids: readonly string[], index: number): AppState => {
   const id = ids[index];
   if (id === undefined) return state;
   const frame = topFrame(state.ui);
@@ -51,7 +54,24 @@ const select = (state: AppState, ids: readonly string[], index: number): AppStat
 /** Puts the cursor on the row with this id; without such a row it stays where it is. */
 export const selectId = (state: AppState, id: string | undefined): AppState => {
   const ids = rowIds(state, topFrame(state.ui));
-  return id === undefined ? state : select(state, ids, ids.indexOf(id));
+  return id === undefined ? state : selectIndex(state, ids, ids.indexOf(id));
+};
+
+/** True if the current view moves a cursor without an anchor by itself, to the row that needs attention. */
+const hasAutomaticCursor = (state: AppState): boolean => {
+  const { view } = topFrame(state.ui);
+  if (view === 'first-boot') return holderRow(state) !== undefined;
+  return view === 'units' || (view === 'tree' && state.cluster.causes.length > 0);
+};
+
+/** True if a key has opened a page, a dialog or the palette, changed the marks, or folded a row of the boot view. */
+const wasRowUsed = (before: Ui, after: Ui): boolean => {
+  const isPageOpen = after.stack.some(({ view }) => isPage(view) && view !== 'help');
+  const isInputOpen = (after.dialog ?? after.palette) !== undefined;
+  const isBootRowToggled =
+    topFrame(before).view === 'first-boot' &&
+    (after.unfolded !== before.unfolded || after.bootNode !== before.bootNode);
+  return isPageOpen || isInputOpen || after.marks !== before.marks || isBootRowToggled;
 };
 
 /**
@@ -60,20 +80,16 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
  */
 export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
   const { view } = topFrame(before.ui);
-  const isBoot = view === 'first-boot' && holderRow(before) !== undefined;
-  if (!isBoot && view !== 'units' && (view !== 'tree' || before.cluster.causes.length === 0)) return state;
-  const { stack, dialog, palette, marks, unfolded, bootNode } = state.ui;
-  const frame = stack.find((one) => one.view === view);
+  if (!hasAutomaticCursor(before)) return state;
+  const { stack } = state.ui;
+  const frame = stack.find((viewState) => viewState.view === view);
   if (frame === undefined || frame.anchor !== undefined) return state;
-  const isOpened = stack.some((one) => isPage(one.view) && one.view !== 'help');
-  const isChanged =
-    marks !== before.ui.marks ||
-    (isBoot && (unfolded !== before.ui.unfolded || bootNode !== before.ui.bootNode));
-  if (effects.length === 0 && !isOpened && (dialog ?? palette) === undefined && !isChanged) return state;
+  if (effects.length === 0 && !wasRowUsed(before.ui, state.ui)) return state;
   const { anchor } = topFrame(selectId(before, selectedRow(before)).ui);
-  const pin = (one: ViewState): ViewState => (one === frame ? { ...one, anchor } : one);
-  const [home, ...above] = stack;
-  return withUi(state, { stack: [pin(home), ...above.map(pin)] });
+  const withAnchor = (viewState: ViewState): ViewState =>
+    viewState === frame ? { ...viewState, anchor } : viewState;
+  const [home, ...upperViews] = stack;
+  return withUi(state, { stack: [withAnchor(home), ...upperViews.map(withAnchor)] });
 };
 
 const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
@@ -85,12 +101,12 @@ export const fold = (state: AppState, isOpen: boolean): AppState => {
   if (unit !== undefined) return withFolded(state, unit.parent ?? unit.id, isOpen);
   const rows = treeRowsOf(state);
   const index = rows.findIndex((row) => row.id === selectedRow(state));
-  const [row, below] = [rows[index], rows[index + 1]];
+  const [row, nextRow] = [rows[index], rows[index + 1]];
   if (row === undefined) return state;
   if (row.foldable && row.folded === isOpen) return withFolded(state, row.id, isOpen);
-  if (isOpen) return below !== undefined && below.depth > row.depth ? selectId(state, below.id) : state;
-  const above = rows.slice(0, index).findLast((other) => other.depth < row.depth)?.id;
-  return selectId(state, parentOf(row.id) ?? above);
+  if (isOpen) return nextRow !== undefined && nextRow.depth > row.depth ? selectId(state, nextRow.id) : state;
+  const ancestorId = rows.slice(0, index).findLast((other) => other.depth < row.depth)?.id;
+  return selectId(state, parentOf(row.id) ?? ancestorId);
 };
 
 /** False on a row of the tree that has nothing below it, or is already unfolded. */
@@ -104,13 +120,13 @@ export const canUnfold = (state: AppState): boolean => {
  * Moves the cell cursor of the nodes view: first comes the node itself, then its services in the topology's order. A
  * group has no cells: it unfolds and folds, as in the tree.
  */
-export const moveColumn = (state: AppState, by: number): AppState => {
+export const moveColumn = (state: AppState, delta: number): AppState => {
   const group = selectedGroup(state);
-  if (group !== undefined) return withFolded(state, group.id, by > 0);
+  if (group !== undefined) return withFolded(state, group.id, delta > 0);
   const frame = topFrame(state.ui);
   const columns = [undefined, ...mainServices(state.topology).map((service) => service.name)];
-  const at = Math.min(Math.max(columns.indexOf(frame.column) + by, 0), columns.length - 1);
-  return withTop(state, { column: columns[at] });
+  const columnIndex = Math.min(Math.max(columns.indexOf(frame.column) + delta, 0), columns.length - 1);
+  return withTop(state, { column: columns[columnIndex] });
 };
 
 /**
@@ -121,17 +137,21 @@ export const sortByNext = (state: AppState): Outcome => {
   const frame = topFrame(state.ui);
   const isTree = frame.view === 'tree';
   const order: readonly Figure[] = isTree ? UNIT_FIGURES : HOST_FIGURES;
-  const all = isTree
+  const rowFigures = isTree
     ? [...instanceFiguresOf(state).values()]
     : state.inventory.nodes.map(({ name }) => hostFigures(state, name));
-  const remaining = frame.sort === undefined ? order : order.slice(order.indexOf(frame.sort) + 1);
-  const sort = remaining.find((name) => all.some((figures) => figures[name] !== undefined));
-  const skipped = sort === undefined ? remaining : remaining.slice(0, remaining.indexOf(sort));
-  const sorted = withTop(state, { sort, anchor: undefined, column: undefined, scroll: 0 });
+  const remainingColumns = frame.sort === undefined ? order : order.slice(order.indexOf(frame.sort) + 1);
+  const sort = remainingColumns.find((name) => rowFigures.some((figures) => figures[name] !== undefined));
+  const skippedColumns =
+    sort === undefined ? remainingColumns : remainingColumns.slice(0, remainingColumns.indexOf(sort));
+  const sortedState = withTop(state, { sort, anchor: undefined, column: undefined, scroll: 0 });
   return {
     // The cursor stays with its row when the order changes, so that a key never acts on another one.
-    state: sort === undefined ? sorted : selectId(sorted, rowIds(sorted, topFrame(sorted.ui))[0]),
+    state:
+      sort === undefined
+        ? sortedState
+        : selectId(sortedState, rowIds(sortedState, topFrame(sortedState.ui))[0]),
     effects: [],
-    ...(skipped.length > 0 && { notice: `no figures for ${sentenceList(skipped, 'or')}` }),
+    ...(skippedColumns.length > 0 && { notice: `no figures for ${sentenceList(skippedColumns, 'or')}` }),
   };
 };

@@ -33,19 +33,19 @@ const positionOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): P
 };
 
 /** Puts the cursor on the next boot problem. Undefined if there is none: waiting or starting is no problem. */
-const atBootProblem = (state: AppState, from: string | undefined): AppState | undefined => {
-  const places = bootOf(state).nodes.flatMap((boot) => {
+const selectBootProblem = (state: AppState, currentId: string | undefined): AppState | undefined => {
+  const positions = bootOf(state).nodes.flatMap((boot) => {
     const lines = bootLines(state, boot);
     // An entry without a line of its own counts towards its node's line.
-    const rest = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
-    const own = [
-      positionOf(nodeRowId(boot.node), rest),
+    const unlistedEntries = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
+    const nodePositions = [
+      positionOf(nodeRowId(boot.node), unlistedEntries),
       ...lines.map(({ entry, id }) => positionOf(id, [entry])),
     ];
-    return own.map((place) => ({ ...place, node: boot.node }));
+    return nodePositions.map((position) => ({ ...position, node: boot.node }));
   });
-  const id = nextPlace(places, from);
-  const node = places.find((place) => place.id === id)?.node;
+  const id = nextPlace(positions, currentId);
+  const node = positions.find((position) => position.id === id)?.node;
   if (id === undefined || node === undefined) return undefined;
   return selectId(withUi(state, { bootNode: node }), id);
 };
@@ -53,29 +53,29 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
 const selectIfFound = (state: AppState, id: string | undefined): AppState | undefined =>
   id === undefined ? undefined : selectId(state, id);
 
-const atBrokenNode = (state: AppState, from: string | undefined): AppState | undefined => {
-  const places = nodeRowsOf(state).map((row) => {
+const selectBrokenNode = (state: AppState, currentId: string | undefined): AppState | undefined => {
+  const positions = nodeRowsOf(state).map((row) => {
     const members = row.kind === 'group' ? row.nodes : [row.node];
     const isCause = shown(state).cluster.causes.some(({ nodes }) =>
       members.some(({ name }) => nodes.includes(name)),
     );
     return { id: row.id, verdict: members[0]?.verdict, isCause };
   });
-  return selectIfFound(state, nextPlace(places, from));
+  return selectIfFound(state, nextPlace(positions, currentId));
 };
 
-const atTreeProblem: typeof selectIfFound = (state, from) =>
-  selectIfFound(state, nextProblem(treeRowsOf(state), from, shown(toldState(state)).cluster));
+const selectTreeProblem: typeof selectIfFound = (state, currentId) =>
+  selectIfFound(state, nextProblem(treeRowsOf(state), currentId, shown(toldState(state)).cluster));
 
-const atBrokenUnit: typeof selectIfFound = (state, from) => {
-  const places = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));
-  return selectIfFound(state, nextPlace(places, from));
+const selectBrokenUnit: typeof selectIfFound = (state, currentId) => {
+  const positions = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));
+  return selectIfFound(state, nextPlace(positions, currentId));
 };
 
 const FINDERS: Partial<Record<ViewId, typeof selectIfFound>> = {
-  nodes: atBrokenNode,
-  units: atBrokenUnit,
-  'first-boot': atBootProblem,
+  nodes: selectBrokenNode,
+  units: selectBrokenUnit,
+  'first-boot': selectBootProblem,
 };
 
 /** Returns the state with the cursor on the next problem; undefined if the view shows none. */
@@ -83,5 +83,5 @@ export const atNextProblem = (state: AppState): AppState | undefined => {
   const { view } = topFrame(state.ui);
   // The home view of a fleet lists only problems.
   if (state.fleet !== undefined && view === 'tree') return move(state, 1);
-  return (FINDERS[view] ?? atTreeProblem)(state, selectedRow(state));
+  return (FINDERS[view] ?? selectTreeProblem)(state, selectedRow(state));
 };

@@ -1,4 +1,4 @@
-/** Groups many nodes by their trouble, so that the exceptions fit on one screen. Pure. */
+/** Groups many nodes by their problems, so that the exceptions fit on one screen. Pure. */
 import { isWorse } from '../diagnose/health/rollup.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import type { Cluster, NodeState, Verdict } from '../model/cluster.ts';
@@ -21,15 +21,15 @@ export type NodeGroup = {
 };
 
 /** Returns a function that describes a node's problems ('' if none), without numbers that vary between polls. */
-const troubleFinder = ({ instances }: Cluster): ((node: NodeState) => string) => {
-  const unhealthy = Map.groupBy(
+const createProblemDescriber = ({ instances }: Cluster): ((node: NodeState) => string) => {
+  const unhealthyByNode = Map.groupBy(
     [...instances.values()].filter(({ verdict }) => verdict !== 'ok'),
     ({ node }): NodeName => node,
   );
   return ({ name, reachable, link, steps, hostFaults, failedUnits = [] }) =>
     reachable
       ? [
-          ...(unhealthy.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
+          ...(unhealthyByNode.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
           ...steps.map((step) => `${step.name} not done`),
           ...hostFaults.map(({ kind }) => `host: ${kind}`),
           ...failedUnits.map((unit) => `${unit} failed`),
@@ -40,22 +40,23 @@ const troubleFinder = ({ instances }: Cluster): ((node: NodeState) => string) =>
 
 /** Groups nodes with the same problem, worst first and healthy last. Each group keeps the order of `nodes`. */
 export const groupNodes = (nodes: readonly NodeState[], cluster: Cluster): readonly NodeGroup[] => {
-  const troubleAt = troubleFinder(cluster);
-  const alike = Map.groupBy(nodes, (node) => `nodes:${node.verdict} ${troubleAt(node)}`);
-  const groups = [...alike].flatMap(([id, members]): NodeGroup | [] => {
+  const describeProblems = createProblemDescriber(cluster);
+  const nodesByProblem = Map.groupBy(nodes, (node) => `nodes:${node.verdict} ${describeProblems(node)}`);
+  const groups = [...nodesByProblem].flatMap(([id, members]): NodeGroup | [] => {
     const [first] = members;
     if (first === undefined) return [];
     const { verdict } = first;
-    const trouble = troubleAt(first);
-    const isRest = verdict === 'ok' && trouble === '';
+    const problems = describeProblems(first);
+    const isRest = verdict === 'ok' && problems === '';
     const reason = reasonText(first.reason);
-    const isShared = verdict !== 'ok' && members.every((node) => reasonText(node.reason) === reason);
+    const hasCommonReason = verdict !== 'ok' && members.every((node) => reasonText(node.reason) === reason);
+    const problemText = hasCommonReason ? reason : problems;
     const ranges = nodeRanges(members.map(({ name }) => name));
     return {
       id,
-      name: isRest ? plural(members.length, alike.size === 1 ? 'node' : 'other') : ranges,
+      name: isRest ? plural(members.length, nodesByProblem.size === 1 ? 'node' : 'other') : ranges,
       verdict,
-      words: isRest ? ranges : isShared ? reason : trouble,
+      words: isRest ? ranges : problemText,
       nodes: members,
       isRest,
     };

@@ -35,7 +35,10 @@ export const push = (state: AppState, frame: ViewState): AppState =>
   withUi(state, { stack: [...state.ui.stack, frame], pageLines: 0 });
 
 /** The stack without its top view. The home view stays. */
-export const withoutTop = ({ stack: [home, ...above] }: Ui): Ui['stack'] => [home, ...above.slice(0, -1)];
+export const withoutTop = ({ stack: [home, ...upperViews] }: Ui): Ui['stack'] => [
+  home,
+  ...upperViews.slice(0, -1),
+];
 
 export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] =>
   ui.stack.length === 1 ? [frame] : [...withoutTop(ui), frame];

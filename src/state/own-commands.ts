@@ -1,4 +1,4 @@
-/** Finds the targets of a user-defined ("own") command, and starts it as a page or as an action. */
+/** Finds the targets of a custom command from the configuration, and starts it as a page or as an action. */
 
 import type { ActionTarget } from '../model/action.ts';
 import { type OwnCommand, REBOOT } from '../model/actions/own-command.ts';
@@ -22,48 +22,53 @@ export const ownTargets = (
   { services, oneNode }: Pick<OwnCommand, 'services' | 'oneNode'>,
 ): readonly ActionTarget[] => {
   const marked = markedTargets(state);
-  const places = marked.length > 0 ? marked : [stopOf(state, selectedSubject(state)) ?? []].flat();
+  const selection = marked.length > 0 ? marked : [stopOf(state, selectedSubject(state)) ?? []].flat();
   // A row of the units view may have fewer nodes than its service.
   const rowNodes = selectedUnit(state)?.nodes;
-  const all = state.inventory.nodes.flatMap(({ name: node, services: nodeServices }): ActionTarget[] => {
+  const targets = state.inventory.nodes.flatMap(({ name: node, services: nodeServices }): ActionTarget[] => {
     if (rowNodes?.includes(node) === false) return [];
-    const onNode = places.filter((place) =>
-      'node' in place ? place.node === node : nodeServices.includes(place.service),
+    const selectionOnNode = selection.filter((subject) =>
+      'node' in subject ? subject.node === node : nodeServices.includes(subject.service),
     );
     // The row of an unwatched unit has nodes, but belongs to no service.
-    const isChosen = onNode.length > 0 || (marked.length === 0 && rowNodes !== undefined);
+    const isChosen = selectionOnNode.length > 0 || (marked.length === 0 && rowNodes !== undefined);
     if (services.length === 0) return isChosen ? [{ kind: 'node', node }] : [];
     const service = services.find(
       (name) =>
         nodeServices.includes(name) &&
-        onNode.some((place) => !('service' in place) || place.service === name),
+        selectionOnNode.some((subject) => !('service' in subject) || subject.service === name),
     );
     return service === undefined ? [] : [{ kind: 'instance', service, node }];
   });
-  if (!oneNode) return all;
-  const leaders = all.filter(
+  if (!oneNode) return targets;
+  const leaders = targets.filter(
     (target) =>
       target.kind === 'instance' &&
       state.cluster.services.get(target.service)?.quorum?.leader === target.node,
   );
-  return [...leaders, ...all].slice(0, 1);
+  return [...leaders, ...targets].slice(0, 1);
 };
 
 /** "switchover on node02", "reboot 3 nodes". */
-export const ownText = (own: OwnCommand, targets: readonly ActionTarget[]): string => {
+export const ownText = (command: OwnCommand, targets: readonly ActionTarget[]): string => {
   const nodes = targets.length === 1 ? targets[0]?.node : `${targets.length} nodes`;
-  return targets.length === 0 ? own.name : `${own.name} ${own === REBOOT ? '' : 'on '}${nodes}`;
+  return targets.length === 0 ? command.name : `${command.name} ${command === REBOOT ? '' : 'on '}${nodes}`;
 };
 
 export const ownOf = ({ mode }: AppState, command: string): OwnCommand | undefined =>
   mode.commands?.find(({ name }) => ownKey(name) === command);
 
 /** Shows the output of a command that changes nothing, and asks for a plan for any other. */
-export const runOwn = (state: AppState, own: OwnCommand, targets: readonly ActionTarget[]): Outcome => {
-  const name = ownText(own, targets);
-  if (!own.changes) {
+export const runOwn = (state: AppState, command: OwnCommand, targets: readonly ActionTarget[]): Outcome => {
+  const name = ownText(command, targets);
+  if (!command.changes) {
     const nodes = targets.map(({ node }) => node);
-    return showRemotePage(state, { kind: 'output', service: name, node: undefined, run: { own, nodes } });
+    return showRemotePage(state, {
+      kind: 'output',
+      service: name,
+      node: undefined,
+      run: { own: command, nodes },
+    });
   }
-  return withPlanRequest(state, { verb: 'run', own, targets, name, batch: 1 });
+  return withPlanRequest(state, { verb: 'run', own: command, targets, name, batch: 1 });
 };

@@ -15,19 +15,27 @@ import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from '
 import { withFold } from './unfolded.ts';
 
 /** Puts the cursor on the row; undefined if the view has no such row. */
-const onRow = (state: AppState, id: ResourceId): AppState | undefined =>
+const selectIfListed = (state: AppState, id: ResourceId): AppState | undefined =>
   rowIds(state, topFrame(state.ui)).includes(id) ? selectId(state, id) : undefined;
 
 /** Opens the view at the row, and clears the filters and the order if they hide it. */
 const showAtRow = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
-  const opened = show(state, view);
-  return onRow(opened, id) ?? onRow(withUi(unsorted(opened), { filter: { text: '', editing: false } }), id);
+  const openedState = show(state, view);
+  return (
+    selectIfListed(openedState, id) ??
+    selectIfListed(withUi(unsorted(openedState), { filter: { text: '', editing: false } }), id)
+  );
 };
 
 /** Unfolds what hides the row of an instance or a service. */
-const revealed = (state: AppState, id: ResourceId, service: ServiceName): AppState => {
-  const above = [`level:${serviceByName(state.topology, service)?.level}`, parentOf(id) ?? []].flat();
-  return withUi(state, { unfolded: above.reduce((now, one) => withFold(now, one, true), state.ui.unfolded) });
+const unfoldAncestors = (state: AppState, id: ResourceId, service: ServiceName): AppState => {
+  const ancestorIds = [`level:${serviceByName(state.topology, service)?.level}`, parentOf(id) ?? []].flat();
+  return withUi(state, {
+    unfolded: ancestorIds.reduce(
+      (unfolded, ancestorId) => withFold(unfolded, ancestorId, true),
+      state.ui.unfolded,
+    ),
+  });
 };
 
 const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
@@ -42,7 +50,7 @@ const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
       return showAtRow(withUi(state, { bootNode: ref.node }), 'first-boot', id);
     case 'instance':
     case 'service':
-      return showAtRow(revealed(state, id, ref.service), 'tree', id);
+      return showAtRow(unfoldAncestors(state, id, ref.service), 'tree', id);
     default:
       return undefined;
   }
@@ -56,30 +64,31 @@ export const goTo = (state: AppState, id: ResourceId): AppState =>
 export const withDetailOf = (state: AppState, id: ResourceId): AppState => push(state, frameOf('detail', id));
 
 /** Runs the command as if `id` were selected. The detail page that this takes is removed from the stack afterwards. */
-const runOn = (state: AppState, command: Command, id: ResourceId): Outcome => {
+const runCommandOn = (state: AppState, command: Command, id: ResourceId): Outcome => {
   // Only one log is read at a time: a second one replaces the first.
-  const from = topFrame(state.ui).view === 'logs' ? back(state) : state;
-  const outcome = outcomeOf(runCommand(withDetailOf(from, id), command));
-  const [first, ...rest] = outcome.state.ui.stack;
-  const depth = from.ui.stack.length;
-  const stack = [first, ...rest.filter((_, index) => index + 1 !== depth)] as const;
-  const isBack = stack.length === depth;
+  const baseState = topFrame(state.ui).view === 'logs' ? back(state) : state;
+  const outcome = outcomeOf(runCommand(withDetailOf(baseState, id), command));
+  const [home, ...upperViews] = outcome.state.ui.stack;
+  // The temporary detail page is at this index of the stack.
+  const depth = baseState.ui.stack.length;
+  const stack = [home, ...upperViews.filter((_, index) => index + 1 !== depth)] as const;
+  const openedNoPage = stack.length === depth;
   return {
     ...outcome,
-    state: withUi(outcome.state, { stack, ...(isBack ? { pageLines: from.ui.pageLines } : {}) }),
+    state: withUi(outcome.state, { stack, ...(openedNoPage ? { pageLines: baseState.ui.pageLines } : {}) }),
   };
 };
 
 export const runChoice = (state: AppState, choice: Choice): Change => {
-  const closed = withUi(state, { palette: undefined });
+  const closedState = withUi(state, { palette: undefined });
   switch (choice.kind) {
     case 'travel':
-      return { state: closed, effects: [{ kind: 'travel', to: { ofDayMs: choice.ofDayMs } }] };
+      return { state: closedState, effects: [{ kind: 'travel', to: { ofDayMs: choice.ofDayMs } }] };
     case 'go':
-      return goTo(closed, choice.to);
+      return goTo(closedState, choice.to);
     case 'command':
       return choice.on === undefined
-        ? runCommand(closed, choice.command)
-        : runOn(closed, choice.command, choice.on);
+        ? runCommand(closedState, choice.command)
+        : runCommandOn(closedState, choice.command, choice.on);
   }
 };

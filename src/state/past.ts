@@ -14,23 +14,23 @@ export const presentOf = (state: AppState): Present => {
 };
 
 /** Puts the cursor of the events view on this event, wherever the view is. */
-const withEventsAt = ({ stack, remembered }: Ui, event: ClusterEvent | undefined, index: number) => {
+const withEventsCursorAt = ({ stack, remembered }: Ui, event: ClusterEvent | undefined, index: number) => {
   const anchor = event && { id: eventRowId(event), index };
-  const at = (frame: ViewState): ViewState =>
+  const withAnchor = (frame: ViewState): ViewState =>
     frame.view === 'events' ? { ...frame, anchor, scroll: 0 } : frame;
-  const [first, ...rest] = stack;
+  const [home, ...upperViews] = stack;
   return {
-    stack: [at(first), ...rest.map(at)] as const,
-    remembered: new Map(remembered).set('events', at(frameOf('events'))),
+    stack: [withAnchor(home), ...upperViews.map(withAnchor)] as const,
+    remembered: new Map(remembered).set('events', withAnchor(frameOf('events'))),
   };
 };
 
 /** Adds the events after the shown moment, and puts the cursor of the events view on the last event before them. */
 export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppState =>
-  withUi({ ...state, later }, withEventsAt(state.ui, shown(state).events[0], later.length));
+  withUi({ ...state, later }, withEventsCursorAt(state.ui, shown(state).events[0], later.length));
 
 /** Returns the view settings that carry over between the present and the past. */
-const viewOf = (ui: Ui): Partial<Ui> => ({
+const viewSettingsOf = (ui: Ui): Partial<Ui> => ({
   ...pick(ui, 'unfolded', 'bootNode', 'helpInFull', 'treeMode', 'filter', 'otherFilter'),
   // The present may return while the operator types. The palette stays open, so letters do not act as keys.
   palette: ui.palette,
@@ -56,4 +56,4 @@ export const pastOf = (state: AppState): AppState => ({
 /** Applies the views, cursors and filters of `ui` to the state. */
 export const lookAs = (state: AppState, ui: Ui): AppState =>
   // The past and the present have different events, so the cursor of the events view is reset.
-  withUi(state, { ...viewOf(ui), ...withEventsAt(ui, undefined, 0) });
+  withUi(state, { ...viewSettingsOf(ui), ...withEventsCursorAt(ui, undefined, 0) });

@@ -19,7 +19,7 @@ const SETTLED_MS = 180_000;
 export const unchangedForMs = ({ events, facts, nowMs }: AppState): number =>
   nowMs - (events[0]?.atMs ?? facts.startedAtMs);
 
-const isTrouble = ({ role }: Finding): boolean => role !== 'warning' && role !== 'notice';
+const isProblem = ({ role }: Finding): boolean => role !== 'warning' && role !== 'notice';
 
 /** The nodes with a fault of their own. An instance that waits for another service or for its first poll has none. */
 const affectedNodes = (cluster: Cluster): readonly NodeName[] => [
@@ -32,19 +32,21 @@ const affectedNodes = (cluster: Cluster): readonly NodeName[] => [
 
 /** The other members of the affected quorums, and a sample of the nodes that may hold the cause. */
 const relatedNodes = (cluster: Cluster): readonly NodeName[] => {
-  const all = [...cluster.nodes.keys()];
-  if (all.length <= SMALL_CLUSTER) return all;
-  const quorums = [...cluster.services.values()].filter(({ quorum, verdict }) => quorum && verdict !== 'ok');
+  const nodeNames = [...cluster.nodes.keys()];
+  if (nodeNames.length <= SMALL_CLUSTER) return nodeNames;
+  const affectedQuorums = [...cluster.services.values()].filter(
+    ({ quorum, verdict }) => quorum && verdict !== 'ok',
+  );
   return [
-    ...quorums.flatMap(({ name }) => nodesIn(membersOf(cluster, name))),
+    ...affectedQuorums.flatMap(({ name }) => nodesIn(membersOf(cluster, name))),
     ...nodesToDiagnose([...cluster.causes, ...cluster.warnings], cluster),
-    ...all.filter((node) => suspicionOf(assessmentOf(cluster), node) !== 'none'),
+    ...nodeNames.filter((node) => suspicionOf(assessmentOf(cluster), node) !== 'none'),
   ];
 };
 
 const nodesOfFaults = (state: AppState): readonly NodeName[] => {
   const { cluster } = state;
-  if (cluster.counts.ok === cluster.instances.size && !cluster.findings.some(isTrouble)) return [];
+  if (cluster.counts.ok === cluster.instances.size && !cluster.findings.some(isProblem)) return [];
   const isSettled = unchangedForMs(state) >= SETTLED_MS && !cluster.headline.isUnexplained;
   return [...affectedNodes(cluster), ...(isSettled ? [] : relatedNodes(cluster))];
 };
@@ -58,7 +60,7 @@ export const nodesToWake = (state: AppState, before: AppState): readonly NodeNam
     return state.inventory.nodes.map(({ name }) => name);
   if (state.cluster === before.cluster) return nodesOfOpenPage(state);
   const newWarnings = state.cluster.findings.filter(
-    (finding) => !isTrouble(finding) && !before.cluster.findings.some(({ id }) => id === finding.id),
+    (finding) => !isProblem(finding) && !before.cluster.findings.some(({ id }) => id === finding.id),
   );
   return [...nodesOfOpenPage(state), ...nodesOfFaults(state), ...newWarnings.flatMap(({ nodes }) => nodes)];
 };

@@ -31,23 +31,27 @@ import { withTrends } from './trends.ts';
 
 export const EVENTS_KEPT = 1000;
 
-/** Judges the facts at the state's time and records an event for each change. */
-const evaluate = (state: AppState): AppState => {
+/** Evaluates the facts at the state's time and records an event for each change. */
+const reevaluate = (state: AppState): AppState => {
   const { topology, inventory, options, facts, nowMs } = state;
-  const judged = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
-  const cluster = state.fleet === undefined ? judged : withFleet(judged, state.fleet, nowMs);
+  const evaluatedCluster = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
+  const cluster =
+    state.fleet === undefined ? evaluatedCluster : withFleet(evaluatedCluster, state.fleet, nowMs);
   const changes = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
-  const added = changes.filter((event) => !isRepetition(event, state.events));
+  const newEvents = changes.filter((event) => !isRepetition(event, state.events));
   const notice = runOutNotice(state.cluster, cluster);
   return withStory(state, {
     ...(notice === undefined ? state : withNotice(state, notice, 'info')),
     cluster,
     events:
-      added.length === 0 ? state.events : [...added.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
+      newEvents.length === 0
+        ? state.events
+        : [...newEvents.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
   });
 };
 
-const configured = (
+/** Applies a new configuration, and keeps the facts and marks that are still valid under it. */
+const applyConfiguration = (
   state: AppState,
   { topology, inventory, options, mode }: EventOf<'configured'>,
 ): AppState => {
@@ -58,7 +62,7 @@ const configured = (
     // Unchanged options stay the same object, so that cached verdicts remain valid.
     options: share(state.options, lag === undefined ? options : { ...options, lag }),
   };
-  if (topology === state.topology && inventory === state.inventory) return evaluate(next);
+  if (topology === state.topology && inventory === state.inventory) return reevaluate(next);
   const nodes = { before: state.inventory.nodes, now: inventory.nodes };
   const facts = carriedFacts(state.facts, expectedTargets(topology, inventory), nodes);
   // "No errors" says nothing about a service that was found later, so "healthy" waits for the next reading of the logs.
@@ -66,19 +70,19 @@ const configured = (
   const logErrors = new Map(
     [...facts.logErrors].filter(([, { errors }]) => !hasNewService || errors.length > 0),
   );
-  const judged = evaluate({ ...next, topology, inventory, facts: { ...facts, logErrors } });
-  const marks = [...state.ui.marks].filter((id) => judged.cluster.instances.has(id));
+  const evaluatedState = reevaluate({ ...next, topology, inventory, facts: { ...facts, logErrors } });
+  const marks = [...state.ui.marks].filter((id) => evaluatedState.cluster.instances.has(id));
   // The paused view may show nodes and services that the new configuration does not have.
-  return { ...judged, held: undefined, ui: { ...judged.ui, marks: new Set(marks) } };
+  return { ...evaluatedState, held: undefined, ui: { ...evaluatedState.ui, marks: new Set(marks) } };
 };
 
 /** A restored confirmation waits for a quiet keyboard again before it accepts a yes. */
-const askedAgain = (dialog: Dialog | undefined): Dialog | undefined =>
+const disarmDialog = (dialog: Dialog | undefined): Dialog | undefined =>
   dialog && { ...dialog, seen: undefined };
 
 /** Restores from `before` everything that an Esc can change; changes from other sources stay. */
 const undoEsc = (state: AppState, before: AppState): Change => {
-  // The Esc has led from the past to now.
+  // The Esc has left a recording for the live view, so return to the recorded moment.
   if (before.now !== undefined && state.now === undefined) {
     return { state, effects: [{ kind: 'travel', to: { beforeMs: before.nowMs + 1 } }] };
   }
@@ -98,7 +102,7 @@ const undoEsc = (state: AppState, before: AppState): Change => {
       'ignored',
       'isMoving',
     ),
-    dialog: state.ui.dialog ?? askedAgain(before.ui.dialog),
+    dialog: state.ui.dialog ?? disarmDialog(before.ui.dialog),
   });
   return before.logs === undefined ? restored : reopenLogs(restored, before.logs);
 };
@@ -111,29 +115,34 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => outcomeOf(a
 const apply = (state: AppState, event: AppEvent): Change => {
   switch (event.kind) {
     case 'command':
-      return afterKey(state, (now) => runCommand(now, event.command));
+      return runKeyCommand(state, (current) => runCommand(current, event.command));
     case 'chosen':
-      return afterKey(state, (now) => runChoice(now, event.choice));
+      return runKeyCommand(state, (current) => runChoice(current, event.choice));
     case 'esc-undone':
       return undoEsc(state, event.before);
     case 'observed': {
-      const judged = evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) });
-      return followBoot(keepCursorInPlace(state, expireNotice(withTrends(judged))));
+      const evaluatedState = reevaluate({
+        ...advanceTime(state, event),
+        facts: observe(state.facts, event.observations),
+      });
+      return followBoot(keepCursorInPlace(state, expireNotice(withTrends(evaluatedState))));
     }
     case 'tick':
-      return keepCursorInPlace(state, expireNotice(evaluate(asOf(state, event))));
+      return keepCursorInPlace(state, expireNotice(reevaluate(advanceTime(state, event))));
     case 'moment':
-      return keepCursorInPlace(state, withStory(state, atMoment(state, event)));
+      return keepCursorInPlace(state, withStory(state, applyMoment(state, event)));
     case 'later':
       return withLater({ ...state, laterActs: event.acts }, event.events);
     case 'loaded': {
-      const isKnown = Object.entries(event.data).every(([name, value]) => Reflect.get(state, name) === value);
-      return isKnown ? state : keepCursorInPlace(state, { ...state, ...event.data });
+      const isUnchanged = Object.entries(event.data).every(
+        ([name, value]) => Reflect.get(state, name) === value,
+      );
+      return isUnchanged ? state : keepCursorInPlace(state, { ...state, ...event.data });
     }
     case 'look-as':
       return lookAs(state, event.ui);
     case 'fleet':
-      return keepCursorInPlace(state, evaluate({ ...state, fleet: event.report }));
+      return keepCursorInPlace(state, reevaluate({ ...state, fleet: event.report }));
     case 'action':
       return { ...state, rollouts: withAction(state.rollouts, event.action) };
     case 'rollout':
@@ -158,7 +167,7 @@ const apply = (state: AppState, event: AppEvent): Change => {
         ? { ...state, remotePage: event.remotePage }
         : state;
     case 'configured':
-      return keepCursorInPlace(state, configured(state, event));
+      return keepCursorInPlace(state, applyConfiguration(state, event));
     case 'notice':
       return withNotice(state, event.text, event.tone);
     case 'notice-over':
@@ -194,29 +203,31 @@ const apply = (state: AppState, event: AppEvent): Change => {
   }
 };
 
-const asOf = (state: AppState, { nowMs, load }: EventOf<'observed' | 'tick'>): AppState => {
-  const { lag: before, ...options } = state.options;
+/** Advances the time, and updates `options.lag`: the allowance for stale data while this process is overloaded. */
+const advanceTime = (state: AppState, { nowMs, load }: EventOf<'observed' | 'tick'>): AppState => {
+  const { lag: previousLag, ...options } = state.options;
   const pausedMs = pausedMsOf(state.cluster, nowMs);
   const pause = pausedMs === undefined ? undefined : { pausedMs, nowMs };
   const lag = load && lagOf(load, state.facts, state.options, pause);
-  if (lag === before) return { ...state, nowMs };
+  if (lag === previousLag) return { ...state, nowMs };
   return { ...state, nowMs, options: lag === undefined ? options : { ...options, lag } };
 };
 
-const atMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): AppState => {
-  const shown = pick(moment, 'facts', 'cluster', 'events', 'nowMs');
+/** Replaces the data of the state by those of a recorded moment. */
+const applyMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): AppState => {
+  const recordedData = pick(moment, 'facts', 'cluster', 'events', 'nowMs');
   return expireNotice({
     ...state,
     ...pick(moment, 'topology', 'inventory', 'options', 'rollouts', 'timeZone'),
-    ...shown,
+    ...recordedData,
     later: [],
     laterActs: [],
-    held: isHeld ? { ...shown, fleet: undefined } : undefined,
+    held: isHeld ? { ...recordedData, fleet: undefined } : undefined,
   });
 };
 
 /** Runs a key's command. Every key first removes the notice, because the notice covers the list of keys. */
-const afterKey = (state: AppState, run: (state: AppState) => Change): Outcome => {
+const runKeyCommand = (state: AppState, run: (state: AppState) => Change): Outcome => {
   const cleared = withUi(keepView(state), { notice: undefined, ignored: undefined, isMoving: false });
   const outcome = closeLogs(outcomeOf(run(cleared)));
   const next = pinned(state, outcome);
@@ -226,10 +237,11 @@ const afterKey = (state: AppState, run: (state: AppState) => Change): Outcome =>
   };
 };
 
+/** Creates the confirmation of a plan. If the console has chosen the target below the selected row, it says why. */
 const dialogOf = (state: AppState, { plan, recent = [] }: EventOf<'planned'>): Dialog => {
   const inputs = { typed: '', ...whyOf(state, plan.refusals), ...(recent.length > 0 && { recent }) };
-  const single = plan.own ? undefined : singlePlanOf(plan);
-  const resolved = single && resolveTarget(state, single.verb);
+  const singlePlan = plan.own ? undefined : singlePlanOf(plan);
+  const resolved = singlePlan && resolveTarget(state, singlePlan.verb);
   const chosen = resolved?.targets.map(targetName).join() === plan.name ? resolved.note : undefined;
   return { kind: 'confirm', plan, ...inputs, ...(chosen !== undefined && { chosen }) };
 };
@@ -240,9 +252,9 @@ const keepCursorInPlace = (before: AppState, after: AppState): AppState => {
   if (frame.anchor === undefined || after.held !== undefined) return after;
   const ids = rowIds(after, frame);
   const index = locate(ids, frame.anchor);
-  const moved = index - locate(rowIds(before, frame), frame.anchor);
-  if (moved === 0) return after;
-  const scroll = follow(frame.scroll + moved, index, after.ui.bodyRows, ids.length);
+  const rowShift = index - locate(rowIds(before, frame), frame.anchor);
+  if (rowShift === 0) return after;
+  const scroll = follow(frame.scroll + rowShift, index, after.ui.bodyRows, ids.length);
   return withTop(after, { scroll });
 };
 

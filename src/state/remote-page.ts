@@ -9,9 +9,9 @@ import { stopOf } from './what-if.ts';
 /** The selected service or instance, or why nothing can be read. */
 export const placeToRead = (state: AppState) => {
   if (state.mode.source === 'past') return 'the files of the nodes are not recorded';
-  const place = stopOf(state, selectedSubject(state));
-  if (place === undefined || place.kind === 'node') return 'choose a service first';
-  return { service: place.service, node: place.kind === 'instance' ? place.node : undefined };
+  const subject = stopOf(state, selectedSubject(state));
+  if (subject === undefined || subject.kind === 'node') return 'choose a service first';
+  return { service: subject.service, node: subject.kind === 'instance' ? subject.node : undefined };
 };
 
 /** Opens the page without any lines. */

@@ -31,8 +31,8 @@ import { targetOf, targetsBelow, unitSubject } from './subjects.ts';
 /** Returns the ids of the instances that a mark on the selected row covers. */
 export const markableIds = (state: AppState): readonly InstanceId[] => {
   const ref = refOf(selectedSubject(state));
-  const filtered = ref?.kind === 'service' ? filteredInstances(state, ref.service) : [];
-  if (filtered.length > 0) return filtered.map(({ id }) => id);
+  const visibleInstances = ref?.kind === 'service' ? filteredInstances(state, ref.service) : [];
+  if (visibleInstances.length > 0) return visibleInstances.map(({ id }) => id);
   const isCovered = ({ service, node }: InstanceState): boolean => {
     if (ref?.kind === 'node')
       return node === ref.node && !isSystemOrJob(serviceByName(state.topology, service));
@@ -67,7 +67,11 @@ const withNames = (text: string, names: readonly string[]): string =>
   names.length > 3 ? text : `${text}: ${sentenceList(names)}`;
 
 /** Chooses `targets` out of `total` candidates, because they are in this `condition`, such as "down". */
-const chosenFor = (condition: string, targets: readonly ActionTarget[], total: number): ResolvedTarget => {
+const explainedChoice = (
+  condition: string,
+  targets: readonly ActionTarget[],
+  total: number,
+): ResolvedTarget => {
   if (total === 1) return { targets, note: 'the only one' };
   if (targets.length === 1) return { targets, note: `the only one of ${total} that is ${condition}` };
   const nodes = targets.map(({ node }) => node);
@@ -77,10 +81,10 @@ const chosenFor = (condition: string, targets: readonly ActionTarget[], total: n
 /** Returns the target's units to which the verb may apply; undefined without a systemd snapshot of its node. */
 const unitFactsOf = (state: AppState, verb: Verb, target: ActionTarget): readonly UnitFacts[] | undefined => {
   const snapshot = shown(state).facts.units.get(target.node);
-  const isMeantByNode = (unit: string): boolean =>
+  const isIncludedInNodeAction = (unit: string): boolean =>
     !isUserUnit(unit) && (verbs[verb].onNode === 'units' || !stepByName(state.topology, unit));
   const patterns = unitsOfTarget(state, target).filter(
-    (unit) => target.kind !== 'node' || isMeantByNode(unit),
+    (unit) => target.kind !== 'node' || isIncludedInNodeAction(unit),
   );
   const names = unitsThere(patterns, snapshot);
   return snapshot?.units.filter(({ unit }) => names.includes(unit));
@@ -101,30 +105,32 @@ const resolveByCondition = (
       kind === 'node' ? 'choose a service first' : `a step runs once: there is nothing to ${verb}`,
     );
   const units = candidates.map((target) => unitFactsOf(state, verb, target));
-  if (units.every((known) => known === undefined)) return noTarget('no data from systemd yet');
+  if (units.every((targetUnits) => targetUnits === undefined)) return noTarget('no data from systemd yet');
   const targets = candidates.filter((_, index) => units[index]?.some((unit) => isOffered(verb, unit)));
   if (targets.length > 0)
-    return ref.kind === 'service' ? chosenFor(condition, targets, candidates.length) : { targets };
+    return ref.kind === 'service' ? explainedChoice(condition, targets, candidates.length) : { targets };
+  // The verb applies to no unit, so choose the message that explains why.
   const { none, not, retried } = FITS[condition];
-  if (retried !== undefined && units.some((known) => known?.some(isFailing))) return noTarget(retried);
+  if (retried !== undefined && units.some((targetUnits) => targetUnits?.some(isFailing)))
+    return noTarget(retried);
   return noTarget(ref.kind === 'service' || ref.kind === 'node' ? none : not);
 };
 
 /** The verdicts that call for a restart, worst first. A restart does not help blocked or unreachable instances. */
-const RESTART_FOR: readonly (readonly [condition: string, verdicts: readonly Verdict[]])[] = [
-  ['down', ['down', 'late']],
-  ['degraded', ['degraded']],
+const RESTART_CONDITIONS: readonly { readonly condition: string; readonly verdicts: readonly Verdict[] }[] = [
+  { condition: 'down', verdicts: ['down', 'late'] },
+  { condition: 'degraded', verdicts: ['degraded'] },
 ];
 
 /** Chooses the instances that need a restart most, or all of them if none does. */
-const worstOf = (all: readonly InstanceState[]): ResolvedTarget => {
-  for (const [condition, verdicts] of RESTART_FOR) {
-    const targets = all.filter(({ verdict }) => verdicts.includes(verdict)).map(instanceSubject);
-    if (targets.length > 0) return chosenFor(condition, targets, all.length);
+const worstInstances = (instances: readonly InstanceState[]): ResolvedTarget => {
+  for (const { condition, verdicts } of RESTART_CONDITIONS) {
+    const targets = instances.filter(({ verdict }) => verdicts.includes(verdict)).map(instanceSubject);
+    if (targets.length > 0) return explainedChoice(condition, targets, instances.length);
   }
-  if (all.length === 0) return noTarget();
-  const note = all.length === 1 ? 'the only one' : `this row has ${all.length} nodes`;
-  return { targets: all.map(instanceSubject), note };
+  if (instances.length === 0) return noTarget();
+  const note = instances.length === 1 ? 'the only one' : `this row has ${instances.length} nodes`;
+  return { targets: instances.map(instanceSubject), note };
 };
 
 /** Returns the instances that the filter leaves below a service's row, if the filter unfolded that row. */
@@ -140,7 +146,7 @@ const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   const { cluster } = shown(state);
   if (ref.kind === 'instance') return instanceAt(cluster, ref) ? { targets: [ref] } : noTarget();
   if (ref.kind === 'node') {
-    const worst = worstOf([...cluster.instances.values()].filter(({ node }) => node === ref.node));
+    const worst = worstInstances([...cluster.instances.values()].filter(({ node }) => node === ref.node));
     if (worst.targets.length <= 1) return worst;
     // While a node boots, a restart of all its services is not offered.
     const isBooting = topFrame(state.ui).view === 'first-boot';
@@ -149,14 +155,14 @@ const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
       : { targets: [ref] };
   }
   if (ref.kind !== 'service') return noTarget();
-  const filtered = filteredInstances(state, ref.service);
-  if (filtered.length > 1) return worstOf(filtered);
-  if (filtered.length === 1)
-    return { targets: filtered.map(instanceSubject), note: 'the only one that the filter shows' };
+  const visibleInstances = filteredInstances(state, ref.service);
+  if (visibleInstances.length > 1) return worstInstances(visibleInstances);
+  if (visibleInstances.length === 1)
+    return { targets: visibleInstances.map(instanceSubject), note: 'the only one that the filter shows' };
   const leader = loneLeader(ref.service, cluster);
   return leader
     ? { targets: [instanceSubject(leader)], note: LONE_LEADER }
-    : worstOf(instancesOf(cluster, ref.service));
+    : worstInstances(instancesOf(cluster, ref.service));
 };
 
 /** Returns the instances and steps below a row that have failed or keep failing. A service includes its steps. */
@@ -219,24 +225,26 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   if (ref === undefined) return noTarget();
   const { fits } = verbs[verb];
   if (fits !== undefined) return resolveByCondition(state, ref, verb, fits);
-  return verb === 'rerun' && !areAll(state, isRecurring)
+  return verb === 'rerun' && !allTargetUnitsMatch(state, isRecurring)
     ? resolveRerun(state, ref)
     : resolveRestart(state, ref);
 };
 
 /** True if a restart of the selected row has targets, and the unit of each passes the test. */
-const areAll = (state: AppState, test: (unit: UnitFacts) => boolean): boolean => {
+const allTargetUnitsMatch = (state: AppState, predicate: (unit: UnitFacts) => boolean): boolean => {
   const { targets } = resolveTarget(state, 'restart');
   const units = targets.map((target) => subjectUnit(shown(state).cluster, target));
-  return units.length > 0 && units.every((unit) => unit !== undefined && test(unit));
+  return units.length > 0 && units.every((unit) => unit !== undefined && predicate(unit));
 };
 
 /** Returns the node on which a shell would open, or why the selected row has none. */
 export const resolveShellNode = (state: AppState): { readonly node: NodeName } | string => {
   const subject = selectedSubject(state);
-  const unwatched = subject === undefined ? selectedUnit(state) : undefined;
-  if (unwatched !== undefined)
-    return unwatched.nodes.length === 1 ? { node: unwatched.node } : 'unfold this row, and choose one node';
+  const unwatchedRow = subject === undefined ? selectedUnit(state) : undefined;
+  if (unwatchedRow !== undefined)
+    return unwatchedRow.nodes.length === 1
+      ? { node: unwatchedRow.node }
+      : 'unfold this row, and choose one node';
   if (subject === undefined) return 'nothing is selected';
   const { targets, note } = resolveTarget(state, 'restart');
   const target = targetOf(subject) ?? (targets.length === 1 ? targets[0] : undefined);
@@ -250,17 +258,20 @@ export const rowVerb = (state: AppState): Verb => {
   const ref = refOf(selectedSubject(state));
   // For an unwatched unit, only its entry in the unit list is known.
   if (ref === undefined) return isInactive(selectedUnit(state)?.listed) ? 'start' : 'restart';
-  if (ref.kind === 'step' || areAll(state, isRecurring)) return 'rerun';
+  if (ref.kind === 'step' || allTargetUnitsMatch(state, isRecurring)) return 'rerun';
   const nodes = (ref.kind === 'node' ? [ref] : resolveTarget(state, 'restart').targets).map(
     ({ node }) => node,
   );
-  const next = nextStepsOf(state)
+  const nextRepair = nextStepsOf(state)
     .flatMap(({ action, retry }) => action ?? retry ?? [])
     .find(({ target }) => nodes.includes(target.node));
-  if (ref.kind === 'node') return next && next.target.kind !== 'instance' ? next.verb : 'restart';
-  if (areAll(state, (unit) => isOffered('thaw', unit))) return 'thaw';
-  if (!areAll(state, (unit) => isOffered('start', unit) && !isFailing(unit))) return 'restart';
-  if (next?.verb !== 'bring-up' || resolveTarget(state, 'bring-up').targets.length === 0) return 'start';
-  const { starts } = askGuard(state.cluster, next).affected;
-  return areAll(state, ({ unit }) => starts.includes(unit)) ? 'bring-up' : 'start';
+  if (ref.kind === 'node')
+    return nextRepair && nextRepair.target.kind !== 'instance' ? nextRepair.verb : 'restart';
+  if (allTargetUnitsMatch(state, (unit) => isOffered('thaw', unit))) return 'thaw';
+  if (!allTargetUnitsMatch(state, (unit) => isOffered('start', unit) && !isFailing(unit))) return 'restart';
+  // The units are stopped. A bring-up of their node is preferred if it is the next repair step and starts them all.
+  if (nextRepair?.verb !== 'bring-up' || resolveTarget(state, 'bring-up').targets.length === 0)
+    return 'start';
+  const { starts } = askGuard(state.cluster, nextRepair).affected;
+  return allTargetUnitsMatch(state, ({ unit }) => starts.includes(unit)) ? 'bring-up' : 'start';
 };

@@ -75,9 +75,9 @@ export const restOfInterrupted = ({ interrupted, topology }: AppState): RolloutR
 export const runningRollout = (state: AppState): Rollout | undefined => {
   if (state.mode.source === 'past' || state.logs !== undefined) return undefined;
   const running = state.rollouts.filter(
-    (one) => !hasEnded(one) && !singlePlanOf(one.plan) && one.asked !== 'abort',
+    (rollout) => !hasEnded(rollout) && !singlePlanOf(rollout.plan) && rollout.asked !== 'abort',
   );
-  return running.find((one) => one === selectedRollout(state)) ?? running[0];
+  return running.find((rollout) => rollout === selectedRollout(state)) ?? running[0];
 };
 
 /** Returns the confirmation for ending the selected or running rollout, or why none can be ended. */

@@ -29,46 +29,47 @@ import {
 import { type AppState, shown, topFrame } from './state.ts';
 import { stopOf, whatIfOf } from './what-if.ts';
 
-const joined = (...parts: readonly (string | undefined)[]): string =>
+const joinNonEmpty = (...parts: readonly (string | undefined)[]): string =>
   parts.filter((part) => part !== undefined && part !== '').join(' ');
+
+const selectedEventText = (state: AppState): string | undefined => {
+  const event = selectedEvent(state);
+  if (event === undefined) return undefined;
+  if (isQueued(event)) return `${pendingText(event.job)} on ${event.node}`;
+  const clock = formatClock(event.atMs, state.timeZone);
+  if (isChange(event)) return joinNonEmpty(clock, eventSubject(event), event.change.word, event.reason);
+  if (isAct(event)) return joinNonEmpty(clock, event.act.what, event.reason);
+  const arrow = event.from === undefined ? undefined : '→';
+  const newVerdict = isFromJournal(event) ? undefined : event.to;
+  return joinNonEmpty(clock, eventSubject(event), event.from, arrow, newVerdict, event.reason);
+};
+
+/** Returns the commands of an action, or the name of a rollout, with the status as a shell comment. */
+const selectedActionText = (state: AppState): string | undefined => {
+  const action = selectedAction(state);
+  if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
+  const rollout = selectedRollout(state);
+  return rollout && joinNonEmpty(rolloutName(rollout.plan), '#', rollout.words);
+};
 
 /** "chainfire@node02 down exit 3, 5 restarts"; undefined when nothing is selected. */
 export const rowText = (state: AppState): string | undefined => {
   const id = selectedRow(state);
   const { view } = topFrame(state.ui);
   switch (view) {
-    case 'events': {
-      const event = selectedEvent(state);
-      if (event === undefined) return undefined;
-      if (isQueued(event)) return `${pendingText(event.job)} on ${event.node}`;
-      const clock = formatClock(event.atMs, state.timeZone);
-      if (isChange(event)) return joined(clock, eventSubject(event), event.change.word, event.reason);
-      return isAct(event)
-        ? joined(clock, event.act.what, event.reason)
-        : joined(
-            clock,
-            eventSubject(event),
-            event.from,
-            event.from === undefined ? undefined : '→',
-            isFromJournal(event) ? undefined : event.to,
-            event.reason,
-          );
-    }
-    case 'action': {
-      const action = selectedAction(state);
-      if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
-      const rollout = selectedRollout(state);
-      return rollout && joined(rolloutName(rollout.plan), '#', rollout.words);
-    }
+    case 'events':
+      return selectedEventText(state);
+    case 'action':
+      return selectedActionText(state);
     case 'nodes': {
       const group = selectedGroup(state);
       return group
-        ? joined(group.name, group.verdict, group.words)
+        ? joinNonEmpty(group.name, group.verdict, group.words)
         : subjectText(state, selectedSubject(state));
     }
     case 'units': {
       const row = selectedUnit(state);
-      return row && joined(row.listed.unit, row.listed.sub, nodeRanges(row.nodes));
+      return row && joinNonEmpty(row.listed.unit, row.listed.sub, nodeRanges(row.nodes));
     }
     case 'first-boot':
       return bootText(state, id);
@@ -76,7 +77,7 @@ export const rowText = (state: AppState): string | undefined => {
       return impactText(state);
     case 'steps': {
       const step = selectedStep(state);
-      return step && joined(step.words, ' # ', step.why);
+      return step && joinNonEmpty(step.words, ' # ', step.why);
     }
     case 'what-if': {
       const stop = stopOf(state, selectedSubject(state));
@@ -92,25 +93,27 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
   const ref = refOf(id);
   switch (ref?.kind) {
     case 'step':
-      return bootText(state, id) ?? joined(targetName(ref), reasonText(subjectStep(cluster, ref)?.reason));
+      return (
+        bootText(state, id) ?? joinNonEmpty(targetName(ref), reasonText(subjectStep(cluster, ref)?.reason))
+      );
     case 'instance': {
       const instance = instanceAt(cluster, ref);
-      return instance && joined(instance.id, instance.verdict, reasonText(instance.reason));
+      return instance && joinNonEmpty(instance.id, instance.verdict, reasonText(instance.reason));
     }
     case 'service': {
       const service = cluster.services.get(ref.service);
-      return service && joined(service.name, service.verdict, reasonText(service.reason));
+      return service && joinNonEmpty(service.name, service.verdict, reasonText(service.reason));
     }
     case 'node': {
       const node = cluster.nodes.get(ref.node);
       const row = fleetRowsOf(state).find((one) => one.node === ref.node);
       return node === undefined
-        ? row && joined(row.node, row.verdict, row.words)
-        : joined(node.name, node.verdict, reasonText(node.reason));
+        ? row && joinNonEmpty(row.node, row.verdict, row.words)
+        : joinNonEmpty(node.name, node.verdict, reasonText(node.reason));
     }
     case 'level': {
       const level = cluster.levels.find(({ number }) => number === ref.level);
-      return level && joined(`level ${level.number}`, level.title, level.verdict);
+      return level && joinNonEmpty(`level ${level.number}`, level.title, level.verdict);
     }
     default:
       return undefined;

@@ -1,4 +1,4 @@
-/** Computes the rows of each view as the screen shows them now. Pure. */
+/** Computes the rows of each view as the screen shows them now, and finds the row under the cursor. Pure. */
 
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incident/act-events.ts';
@@ -39,28 +39,31 @@ import { unitRowSubject, unitRowsOf } from './units.ts';
 import { NEEDS_REBOOT, NEEDS_RESTART, needsRestart, rebootReasonOf } from './versions.ts';
 
 /** Returns each action once, newest first, from any console or run by hand. A rollout replaces its steps. */
-const actEventsOf = (state: AppState): readonly ActEvent[] => {
+const actionEventsOf = (state: AppState): readonly ActEvent[] => {
   const { rollouts, later, laterActs, mode } = state;
-  const self = mode.source === 'past' ? 'the recording console' : 'this console';
+  const consoleName = mode.source === 'past' ? 'the recording console' : 'this console';
   const byId = new Map<string, ActEvent>();
-  const add = (acts: readonly Act[], isRunning: boolean): void => {
-    for (const act of acts) byId.set(act.id, actEvent(act, isRunning));
+  const add = (records: readonly Act[], isRunning: boolean): void => {
+    for (const record of records) byId.set(record.id, actEvent(record, isRunning));
   };
-  const withAuthor = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
+  const withAuthor = (record: Act): Act => (record.who === '' ? { ...record, who: consoleName } : record);
   add([...state.earlierActs, ...state.manualActs], false);
   add(laterActs.map(withAuthor), true);
   // Tracked actions come last, so that they replace other records. An unsent one also gets a row, to show why.
-  const requested = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
-  const tracked = actsOf([], requested, rollouts).map(withAuthor);
-  add(tracked, true);
+  const requestedActions = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
+  const trackedRecords = actsOf([], requestedActions, rollouts).map(withAuthor);
+  add(trackedRecords, true);
+  // A recording lists only the actions up to shortly after the displayed moment.
   const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
   return [...byId.values()]
-    .filter(({ atMs, act }) => (atMs <= lastMs || tracked.includes(act)) && !byId.has(act.partOf ?? ''))
+    .filter(
+      ({ atMs, act }) => (atMs <= lastMs || trackedRecords.includes(act)) && !byId.has(act.partOf ?? ''),
+    )
     .toSorted((one, other) => other.atMs - one.atMs);
 };
 
 /** The row under the cursor, unless it is a level or a service, which are always listed. */
-const keptRowOf = ({ ui }: AppState): ResourceId | undefined => {
+const pinnedRowId = ({ ui }: AppState): ResourceId | undefined => {
   const { id } = treeFrame(ui).anchor ?? {};
   return /^(?:level|service):/u.test(id ?? '') ? undefined : id;
 };
@@ -72,7 +75,7 @@ const buildTreeRows = (state: AppState): readonly TreeRow[] => {
     cluster: shownCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: state.ui.unfolded,
-    kept: keptRowOf(state),
+    kept: pinnedRowId(state),
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
     remarkOn: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
@@ -91,7 +94,7 @@ const treeInputsOf = (state: AppState): readonly unknown[] => {
     ui.filter.text,
     [...foldedLevelsOf(state)].join(),
   ];
-  return [shownCluster(state), fleet, versions, keptRowOf(state), ...layout];
+  return [shownCluster(state), fleet, versions, pinnedRowId(state), ...layout];
 };
 
 export const treeRowsOf = oncePerState(whileSame(treeInputsOf, buildTreeRows));
@@ -107,18 +110,18 @@ const filteredNodes = (state: AppState): readonly NodeState[] => {
   const matches = filterOf(state.ui.filter.text);
   const titles = new Map(state.topology.services.map(({ name, title }) => [name, title]));
   return state.inventory.nodes.flatMap((node) => {
-    const found = cluster.nodes.get(node.name);
-    if (found === undefined) return [];
+    const nodeState = cluster.nodes.get(node.name);
+    if (nodeState === undefined) return [];
     const services = node.services.map((name) => `${name} ${titles.get(name)}`);
     const text = [
       node.name,
       ...node.tags,
-      found.verdict,
-      reasonText(found.reason),
+      nodeState.verdict,
+      reasonText(nodeState.reason),
       rebootReasonOf(state, node.name) && NEEDS_REBOOT,
       ...services,
     ].join(' ');
-    return (matches?.(text, node.tags) ?? true) ? [found] : [];
+    return (matches?.(text, node.tags) ?? true) ? [nodeState] : [];
   });
 };
 
@@ -145,7 +148,7 @@ const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly Nod
   });
 };
 
-/** Rows of the nodes view: few nodes in the inventory's order, many by their trouble. */
+/** Rows of the nodes view: few nodes in the inventory's order, many grouped by their problems. */
 export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
   const sort = state.ui.stack.find(({ view }) => view === 'nodes')?.sort;
   const nodes = filteredNodes(state);
@@ -175,24 +178,26 @@ const changeEventsOf = oncePer(
 /** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
 export const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
   const { events, facts } = shown(state);
-  const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
-  const withActs = inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state));
-  return inOrderOfTime(withActs, changeEventsOf(state));
+  const journalEvents = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
+  const withActions = inOrderOfTime([...state.later, ...events, ...journalEvents], actionEventsOf(state));
+  return inOrderOfTime(withActions, changeEventsOf(state));
+};
+
+/** The text of an event that the filter is matched against. */
+const searchableText = (event: ClusterEvent): string => {
+  if (isAct(event)) return `${event.act.what} ${event.reason}`;
+  const change = isChange(event) ? event.change.word : event.to;
+  return `${eventSubject(event)} ${event.from ?? ''} ${change} ${event.reason}`;
 };
 
 export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const matches = filterOf(state.ui.filter.text);
   const matchesFilter = (event: ClusterEvent): boolean =>
-    matches?.(
-      isAct(event)
-        ? `${event.act.what} ${event.reason}`
-        : `${eventSubject(event)} ${event.from ?? ''} ${isChange(event) ? event.change.word : event.to} ${event.reason}`,
-      eventTags(state, event),
-    ) ?? true;
+    matches?.(searchableText(event), eventTags(state, event)) ?? true;
   // No filter hides an action that runs, or whose end is unread.
-  const open = new Set(openRollouts(state).map(rolloutRowId));
+  const openRolloutIds = new Set(openRollouts(state).map(rolloutRowId));
   return [...queueRowsOf(state), ...allEventsOf(state)].filter(
-    (event) => open.has(eventRowId(event)) || matchesFilter(event),
+    (event) => openRolloutIds.has(eventRowId(event)) || matchesFilter(event),
   );
 });
 
@@ -233,8 +238,9 @@ export const selectedRow = (state: AppState): ResourceId | undefined => {
   const ids = rowIds(state, frame);
   const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
   const cause = isFollowing ? causeRow(treeRowsOf(state), shown(state).cluster) : undefined;
-  const holder = frame.view === 'first-boot' && frame.anchor === undefined ? holderRow(state) : undefined;
-  return cause?.id ?? holder ?? ids[locate(ids, frame.anchor)];
+  const slowestNodeId =
+    frame.view === 'first-boot' && frame.anchor === undefined ? holderRow(state) : undefined;
+  return cause?.id ?? slowestNodeId ?? ids[locate(ids, frame.anchor)];
 };
 
 /** Builds a selector for the row under the cursor. It returns undefined while another view is on the screen. */
@@ -290,7 +296,7 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
     }
     case 'events':
     case 'action': {
-      const target = presentTarget(selectedRollout(state));
+      const target = currentTarget(selectedRollout(state));
       return target ? subjectOf(target) : eventTarget(state, selectedEvent(state));
     }
     case 'units': {
@@ -308,7 +314,7 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
 };
 
 /** The target of the rollout's running step; otherwise of the next, the last or the first one. */
-const presentTarget = (rollout: Rollout | undefined): ActionTarget | undefined => {
+const currentTarget = (rollout: Rollout | undefined): ActionTarget | undefined => {
   const steps = rollout?.steps ?? [];
   const step =
     steps.find(({ state }) => state === 'running') ??
@@ -329,7 +335,7 @@ const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): R
   return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
 };
 
-export const instanceOfSubject = (from: Shown, id: ResourceId | undefined): InstanceState | undefined => {
+export const instanceOfSubject = (data: Shown, id: ResourceId | undefined): InstanceState | undefined => {
   const ref = refOf(id);
-  return ref?.kind === 'instance' ? instanceAt(from.cluster, ref) : undefined;
+  return ref?.kind === 'instance' ? instanceAt(data.cluster, ref) : undefined;
 };

@@ -1,41 +1,41 @@
 /**
- * Decides what the screen shows: now, or a moment of the past. Both have a store of their own, so that observations never
- * mix with the past, and the effect handlers of now cannot be reached from there.
+ * Switches the screen between the live store and a store that shows a recorded moment. The stores are separate, so that
+ * new observations never mix with the past, and no action can be started from there.
  */
 import type { AppState } from './state.ts';
 import type { StateStore } from './store.ts';
 
 /** Keys and drawing use whichever store is shown. */
 export type ScreenStore = StateStore & {
-  /** Shows this store of the past, or now again if there is none. */
+  /** Shows this store of the past, or the live store if there is none. */
   readonly show: (past: StateStore | undefined) => void;
 };
 
-export const createScreenStore = (now: StateStore): ScreenStore => {
-  let active = now;
+export const createScreenStore = (liveStore: StateStore): ScreenStore => {
+  let activeStore = liveStore;
   const listeners = new Set<(state: AppState, previous: AppState) => void>();
   const notify = (state: AppState, previous: AppState): void => {
     for (const listener of listeners) listener(state, previous);
   };
-  const follow = (store: StateStore): (() => void) =>
+  const forwardChanges = (store: StateStore): (() => void) =>
     store.subscribe((state, previous) => {
-      if (store === active) notify(state, previous);
+      if (store === activeStore) notify(state, previous);
     });
-  follow(now);
-  let unfollowPast: (() => void) | undefined;
+  forwardChanges(liveStore);
+  let unsubscribePast: (() => void) | undefined;
   return {
-    getState: () => active.getState(),
-    dispatch: (event) => active.dispatch(event),
+    getState: () => activeStore.getState(),
+    dispatch: (event) => activeStore.dispatch(event),
     subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
     show: (past) => {
-      const before = active.getState();
-      unfollowPast?.();
-      active = past ?? now;
-      unfollowPast = past && follow(past);
-      notify(active.getState(), before);
+      const previousState = activeStore.getState();
+      unsubscribePast?.();
+      activeStore = past ?? liveStore;
+      unsubscribePast = past && forwardChanges(past);
+      notify(activeStore.getState(), previousState);
     },
   };
 };

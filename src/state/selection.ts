@@ -11,7 +11,7 @@ export const parentOf = (id: ResourceId): ResourceId | undefined => {
 };
 
 /** The row that the cursor starts on: the first one that is not a heading. */
-const firstOf = (ids: readonly ResourceId[]): number =>
+const initialIndex = (ids: readonly ResourceId[]): number =>
   Math.max(
     0,
     ids.findIndex((id) => refOf(id)?.kind !== 'level'),
@@ -23,22 +23,24 @@ const firstOf = (ids: readonly ResourceId[]): number =>
  */
 export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): number => {
   if (ids.length === 0) return -1;
-  if (anchor === undefined) return firstOf(ids);
-  const exact = ids.indexOf(anchor.id);
-  if (exact >= 0) return exact;
+  if (anchor === undefined) return initialIndex(ids);
+  const exactIndex = ids.indexOf(anchor.id);
+  if (exactIndex >= 0) return exactIndex;
   const parent = parentOf(anchor.id);
   // The rows of one unit merge when its nodes get the same state.
-  const [unit] = /^unit:\S+ /u.exec(anchor.id) ?? [];
-  const fallback = ids.findIndex((id) => (unit === undefined ? id === parent : id.startsWith(unit)));
+  const [unitPrefix] = /^unit:\S+ /u.exec(anchor.id) ?? [];
+  const fallback = ids.findIndex((id) =>
+    unitPrefix === undefined ? id === parent : id.startsWith(unitPrefix),
+  );
   return fallback >= 0 ? fallback : clamp(anchor.index, 0, ids.length - 1);
 };
 
 /** The first visible row, chosen so that row `index` is visible with as little scrolling as possible. */
 export const follow = (scroll: number, index: number, height: number, count: number): number => {
-  const last = Math.max(0, count - height);
+  const maxScroll = Math.max(0, count - height);
   if (height <= 0) return 0;
-  const top = clamp(scroll, 0, last);
+  const top = clamp(scroll, 0, maxScroll);
   if (index < 0) return top;
   if (index < top) return index;
-  return index >= top + height ? Math.min(last, index - height + 1) : top;
+  return index >= top + height ? Math.min(maxScroll, index - height + 1) : top;
 };

@@ -8,6 +8,7 @@ import { push, withoutTop, withTop, withUi } from './outcome.ts';
 import { selectedGroup, selectedRollout, selectedRow, selectedSubject } from './rows.ts';
 import { type AppState, frameOf, isPage, type Shown, topFrame, type Ui, type ViewId } from './state.ts';
 
+/** Opens the page of the selected row, or toggles the row if it is a group of nodes. */
 export const open = (state: AppState): AppState => {
   if (selectedRollout(state) !== undefined) return push(state, frameOf('action', selectedRow(state)));
   const group = selectedGroup(state);
@@ -39,42 +40,43 @@ export const unsorted = (state: AppState): AppState =>
  * ended actions, clear the marks, clear the filter, reset the order, or let the cursor follow the cause again.
  */
 export const back = (before: AppState): AppState => {
-  const [first, ...rest] = before.ui.stack;
-  const top = rest.at(-1);
-  const state = top === undefined ? noteEnds(before) : noteEnd(before);
+  const [home, ...upperViews] = before.ui.stack;
+  const topView = upperViews.at(-1);
+  const state = topView === undefined ? noteEnds(before) : noteEnd(before);
   // On one host, the tree is not the home view.
-  const isNarrowed = top?.view === 'tree' && state.ui.filter.text !== '';
-  if (top !== undefined && !isNarrowed) return withStack(state, withoutTop(state.ui));
+  const isFilteredTree = topView?.view === 'tree' && state.ui.filter.text !== '';
+  if (topView !== undefined && !isFilteredTree) return withStack(state, withoutTop(state.ui));
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return withUi(state, { marks: new Set() });
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
-  if (first.sort !== undefined) return unsorted(state);
-  // In the past, the key returns to now instead.
-  if (first.anchor === undefined || state.mode.source === 'past') return state;
-  return withUi(state, { stack: [{ ...first, anchor: undefined }] });
+  if (home.sort !== undefined) return unsorted(state);
+  // In the past, the key returns to the present instead.
+  if (home.anchor === undefined || state.mode.source === 'past') return state;
+  return withUi(state, { stack: [{ ...home, anchor: undefined }] });
 };
 
-const rememberedRows = (ui: Ui): Ui['remembered'] => {
-  const kept = new Map(ui.remembered);
+const rememberedViews = (ui: Ui): Ui['remembered'] => {
+  const frames = new Map(ui.remembered);
   for (const frame of ui.stack) {
-    if (!isPage(frame.view)) kept.set(frame.view, frame);
+    if (!isPage(frame.view)) frames.set(frame.view, frame);
   }
-  return kept;
+  return frames;
 };
 
+/** Replaces the stack. The units view has a separate filter, so entering or leaving that view swaps the filters. */
 const withStack = (state: AppState, stack: Ui['stack']): AppState => {
   const { ui } = state;
-  const isUnits = (of: Ui['stack']) => of.findLast(({ view }) => !isPage(view))?.view === 'units';
-  const swapped = { filter: { text: ui.otherFilter, editing: false }, otherFilter: ui.filter.text };
-  const filters = isUnits(stack) !== isUnits(ui.stack) && swapped;
-  return withUi(state, { stack, remembered: rememberedRows(ui), pageLines: 0, ...filters });
+  const showsUnits = (frames: Ui['stack']) => frames.findLast(({ view }) => !isPage(view))?.view === 'units';
+  const swappedFilters = { filter: { text: ui.otherFilter, editing: false }, otherFilter: ui.filter.text };
+  const filters = showsUnits(stack) !== showsUnits(ui.stack) && swappedFilters;
+  return withUi(state, { stack, remembered: rememberedViews(ui), pageLines: 0, ...filters });
 };
 
 /** Switches to a view, with the cursor where it was last. Closes all other views except the home view. */
 export const show = (before: AppState, view: ViewId): AppState => {
   const state = noteEnd(before);
   const home = state.ui.stack[0];
-  const frame = rememberedRows(state.ui).get(view) ?? frameOf(view);
+  const frame = rememberedViews(state.ui).get(view) ?? frameOf(view);
   return withStack(state, view === home.view ? [home] : [home, frame]);
 };
 

@@ -49,8 +49,7 @@ export type Figure = 'memory' | 'cpu' | 'uptime' | 'restarts' | 'disk';
 
 /**
  * For instances: memory in bytes, cpu in percent of one core, uptime, the checks' latency and the requests' p95 in ms,
- * requests per second, and errors
- * as a share of the requests from 0 to 1. For nodes: percent of the node's capacity.
+ * requests per second, and errors as a share of the requests from 0 to 1. For nodes: percent of the node's capacity.
  */
 export type Figures = {
   readonly [Name in Figure | 'latency' | 'requests' | 'errors' | 'p95']?: number | undefined;
@@ -122,6 +121,7 @@ export type ActionDialog = Confirmation & {
   readonly page?: number;
   /** The dialog shows all commands and explanations, not the summary. */
   readonly isInFull?: boolean;
+  /** The text that the operator has typed so far, if the plan requires the target's name. */
   readonly typed: string;
 };
 
@@ -269,7 +269,7 @@ export type AppState = Shown & {
   readonly rollouts: readonly Rollout[];
   /** A rollout whose console ended before it did, according to the audit. */
   readonly interrupted?: InterruptedRollout;
-  /** The previous judgement, which the header keeps showing while a change may be transient. */
+  /** The previous evaluation, which the header keeps showing while a change may be transient. */
   readonly steadied?: Cluster;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
@@ -297,11 +297,11 @@ export type AppState = Shown & {
   readonly earlierActs: readonly Act[];
   /** The commands that people ran with sudo on the nodes; empty until the effect `read-journals` has run. */
   readonly manualActs: readonly Act[];
-  /** The last trouble before the console was opened, until the operator has looked at the past. */
+  /** The last incident before the console was opened, until the operator has looked at the past. */
   readonly earlier: OverTrouble | undefined;
   /** In the past: what changed soon after the shown moment, newest first. */
   readonly later: readonly ClusterEvent[];
-  /** The operators' acts in that time, oldest first. */
+  /** The operators' actions in that time, oldest first. */
   readonly laterActs: readonly Act[];
   /** The status of the live console, if this state is a moment of that console's past. */
   readonly now: Present | undefined;

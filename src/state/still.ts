@@ -1,4 +1,4 @@
-/** Decides when a new state is not worth a frame. */
+/** Decides which changes of the state need no new frame, to save CPU time and terminal output in a steady cluster. */
 
 import { oncePerCluster } from '../model/lookup.ts';
 import { isActivating, isStopping } from '../model/unit.ts';
@@ -7,15 +7,16 @@ import { unchangedForMs } from './poll-rate.ts';
 import { type AppState, topFrame } from './state.ts';
 import type { StateStore } from './store.ts';
 
-/** A cluster that does not change is judged once every JUDGE_MS. A healthy one is rendered once every FRAME_MS. */
-const FRAME_MS = 10_000;
-const JUDGE_MS = 5000;
+/** A healthy cluster that does not change is rendered at this interval. */
+const IDLE_RENDER_MS = 10_000;
+/** A cluster without new observations is evaluated at this interval. */
+const IDLE_EVALUATION_MS = 5000;
 
 const isSamePeriod = (oneMs: number, otherMs: number, periodMs: number): boolean =>
   Math.floor(oneMs / periodMs) === Math.floor(otherMs / periodMs);
 
 /** The fields that every poll changes. */
-const POLLED = ['facts', 'cluster', 'trends', 'nowMs'] as const;
+const POLLED_FIELDS = ['facts', 'cluster', 'trends', 'nowMs'] as const;
 
 const differOnlyIn = <Value extends object>(one: Value, other: Value, keys: readonly (keyof Value)[]) =>
   (Object.keys(other) as (keyof Value)[]).every((key) => other[key] === one[key] || keys.includes(key));
@@ -23,7 +24,7 @@ const differOnlyIn = <Value extends object>(one: Value, other: Value, keys: read
 /** From this age on, the screen shows the age of a change in minutes, ms. */
 const RECENT_MS = 60_000;
 
-/** The screen counts the seconds of a start or a stop, and those until systemd's next attempt. */
+/** True if a unit is starting, stopping or about to be retried. The screen then shows a counter of seconds. */
 const hasTransition = oncePerCluster(({ instances }) =>
   instances
     .values()
@@ -39,7 +40,7 @@ const isSteady = (state: AppState): boolean =>
   (unchangedForMs(state) >= RECENT_MS && !hasTransition(state.cluster));
 
 /** True if a main view of a steady cluster is open, and no action runs. */
-const isAtRest = (state: AppState): boolean =>
+const isIdle = (state: AppState): boolean =>
   state.ui.stack.length === 1 &&
   state.held === undefined &&
   openRollouts(state).length === 0 &&
@@ -47,58 +48,60 @@ const isAtRest = (state: AppState): boolean =>
 
 /** True if a `tick` without new observations can be skipped at `nowMs`. */
 export const canSkipTick = (state: AppState, nowMs: number): boolean =>
-  isAtRest(state) &&
+  isIdle(state) &&
   (state.ui.dialog ?? state.ui.notice) === undefined &&
-  isSamePeriod(nowMs, state.nowMs, JUDGE_MS);
+  isSamePeriod(nowMs, state.nowMs, IDLE_EVALUATION_MS);
+
+/** A change of any of these fields is rendered at once. */
+const VISIBLE_HEADLINE_FIELDS = ['verdict', 'sentence', 'cause', 'here'] as const;
+const VISIBLE_FACTS = ['links', 'pushed', 'relations', 'rights', 'blindSpots'] as const;
 
 /**
  * True if the home view of a healthy cluster is open, and only latencies and ages have changed since a moment ago. Any
  * change of a verdict is an event, and so never waits.
  */
-export const isStill = (drawn: AppState, next: AppState): boolean => {
-  const [was, is] = [drawn.cluster.headline, next.cluster.headline];
+export const isStill = (rendered: AppState, next: AppState): boolean => {
+  const [oldHeadline, newHeadline] = [rendered.cluster.headline, next.cluster.headline];
   return (
-    is.verdict === 'ok' &&
-    isAtRest(next) &&
-    isSamePeriod(next.nowMs, drawn.nowMs, FRAME_MS) &&
-    differOnlyIn(drawn, next, POLLED) &&
-    (['verdict', 'sentence', 'cause', 'here'] as const).every((key) => is[key] === was[key]) &&
-    (['links', 'pushed', 'relations', 'rights', 'blindSpots'] as const).every(
-      (key) => next.facts[key] === drawn.facts[key],
-    ) &&
-    next.facts.hosts.size === drawn.facts.hosts.size &&
-    next.trends?.measured.size === drawn.trends?.measured.size
+    newHeadline.verdict === 'ok' &&
+    isIdle(next) &&
+    isSamePeriod(next.nowMs, rendered.nowMs, IDLE_RENDER_MS) &&
+    differOnlyIn(rendered, next, POLLED_FIELDS) &&
+    VISIBLE_HEADLINE_FIELDS.every((key) => newHeadline[key] === oldHeadline[key]) &&
+    VISIBLE_FACTS.every((key) => next.facts[key] === rendered.facts[key]) &&
+    next.facts.hosts.size === rendered.facts.hosts.size &&
+    next.trends?.measured.size === rendered.trends?.measured.size
   );
 };
 
 /** Like `isStill`, but also ignores the steps of a cursor that is still moving. */
-const isStillAtRest = (drawn: AppState, next: AppState): boolean => {
-  const isMove =
+const canSkipRenderIgnoringCursor = (rendered: AppState, next: AppState): boolean => {
+  const isOnlyCursorMove =
     next.ui.isMoving &&
     // Sorted rows may have changed places since they were drawn, and the cursor goes by the new order.
     topFrame(next.ui).sort === undefined &&
-    differOnlyIn(drawn.ui, next.ui, ['stack', 'isMoving']) &&
-    differOnlyIn(topFrame(drawn.ui), topFrame(next.ui), ['anchor', 'scroll']);
-  const rested = isMove ? { ...next, ui: drawn.ui } : next;
-  return differOnlyIn(drawn, rested, []) || isStill(drawn, rested);
+    differOnlyIn(rendered.ui, next.ui, ['stack', 'isMoving']) &&
+    differOnlyIn(topFrame(rendered.ui), topFrame(next.ui), ['anchor', 'scroll']);
+  const withoutCursorMove = isOnlyCursorMove ? { ...next, ui: rendered.ui } : next;
+  return differOnlyIn(rendered, withoutCursorMove, []) || isStill(rendered, withoutCursorMove);
 };
 
 /** Wraps the store so that its subscribers do not see the states for which `isSkipped` returns true. */
-const skipping = (store: StateStore, isSkipped: typeof isStill): StateStore => {
-  let drawn = store.getState();
-  let latest = drawn;
+const filteredStore = (store: StateStore, isSkipped: typeof isStill): StateStore => {
+  let rendered = store.getState();
+  let latest = rendered;
   const getState = (): AppState => {
     const next = store.getState();
-    if (next !== latest && !isSkipped(drawn, next)) drawn = next;
+    if (next !== latest && !isSkipped(rendered, next)) rendered = next;
     latest = next;
-    return drawn;
+    return rendered;
   };
   const subscribe: StateStore['subscribe'] = (listener) => {
-    let notified = getState();
+    let lastNotified = getState();
     return store.subscribe(() => {
-      const before = notified;
-      notified = getState();
-      if (notified !== before) listener(notified, before);
+      const previous = lastNotified;
+      lastNotified = getState();
+      if (lastNotified !== previous) listener(lastNotified, previous);
     });
   };
   return { getState, subscribe, dispatch: store.dispatch };
@@ -109,9 +112,9 @@ export const drawnStores = (store: StateStore) => ({
   /** Has every state. Key handling uses this. */
   live: store,
   /** Has every step of the cursor. The rows of lists use this. */
-  cursor: skipping(store, isStill),
+  cursor: filteredStore(store, isStill),
   /** Updates only when the cursor rests or the cluster changes. All other components use this. */
-  rest: skipping(store, isStillAtRest),
+  rest: filteredStore(store, canSkipRenderIgnoringCursor),
 });
 
 export type DrawnStores = ReturnType<typeof drawnStores>;

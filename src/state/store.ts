@@ -79,8 +79,8 @@ export type AppStore = StateStore & {
 
 export const createAppStore = (init: AppInit): AppStore => createStoreFrom(initialState(init));
 
-export const createStoreFrom = (first: AppState): AppStore => {
-  const store = createStore<AppState>(() => first);
+export const createStoreFrom = (initial: AppState): AppStore => {
+  const store = createStore<AppState>(() => initial);
   const handlers = new Set<(effect: Effect) => void>();
   return {
     getState: store.getState,
@@ -103,20 +103,20 @@ export const createStoreFrom = (first: AppState): AppStore => {
  */
 export const dispatchObserved = (
   store: AppStore,
-  all: readonly Observation[],
+  batch: readonly Observation[],
   moment: Omit<Extract<AppEvent, { readonly kind: 'tick' }>, 'kind'>,
 ): readonly Observation[] => {
-  const before = store.getState();
+  const stateBefore = store.getState();
   const eventOf = (observations: readonly Observation[]): AppEvent =>
     observations.length === 0 ? { kind: 'tick', ...moment } : { kind: 'observed', observations, ...moment };
   try {
-    store.dispatch(eventOf(all));
-    return all;
+    store.dispatch(eventOf(batch));
+    return batch;
   } catch (error) {
     // The state has changed, so the error came from a subscriber and not from the observations.
-    if (store.getState() !== before) throw error;
+    if (store.getState() !== stateBefore) throw error;
   }
-  const { observations, faults } = readable(all, (some) => reduce(before, eventOf(some)));
+  const { observations, faults } = readable(batch, (subset) => reduce(stateBefore, eventOf(subset)));
   store.dispatch(eventOf(observations));
   for (const text of new Set(faults)) store.dispatch({ kind: 'notice', text, tone: 'bad' });
   return observations;

@@ -1,10 +1,11 @@
 /**
- * Decides whether the header shows a "story": the progress of a boot or an action, instead of the temporary faults that
- * it causes. This affects only the screen. Verdicts, events, notifications and the guard see every change. Pure.
+ * Decides whether the header shows a progress banner for a boot or an action, instead of the temporary faults that it
+ * causes. This affects only the screen. Verdicts, events, notifications and the guard see every change. Pure.
  */
 
 import { touchedUnits } from '../act/plan/turn.ts';
 import { detectorOf } from '../diagnose/detectors/list.ts';
+import type { NodeBoot } from '../diagnose/first-boot/model.ts';
 import type { Plan } from '../model/action.ts';
 import { singleActionOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
@@ -22,13 +23,14 @@ import { type AppState, shown } from './state.ts';
 /** How long a crash and its log line may take to arrive, and sshd to open its port. */
 const SETTLE_MS = 3000;
 /** While everything starts at once, an instance may be slow or unresponsive for this long. */
-const HICCUP_MS = 15_000;
+const BOOT_SLOWDOWN_MS = 15_000;
 /** A node that was off when the boot began may take this long to appear. */
 const POWER_ON_MS = 60_000;
 
 const faultsOf = ({ causes }: Cluster): readonly Finding[] =>
   causes.filter(({ verdict, inMaintenance }) => verdict !== 'starting' && !inMaintenance);
 
+/** True if systemd has restarted the subject's unit so recently that it may be about to crash again. */
 const isJustRetried = (cluster: Cluster, subject: Subject): boolean => {
   const unit = subjectUnit(cluster, subject);
   const snapshot = subject.kind === 'service' ? undefined : cluster.facts.units.get(subject.node);
@@ -37,47 +39,68 @@ const isJustRetried = (cluster: Cluster, subject: Subject): boolean => {
 };
 
 /** True if the change may be transient: systemd is retrying a failed unit, or the hosts have just powered on. */
-const isTransientChange = (previous: Cluster, now: Cluster): boolean => {
-  if (Math.abs(now.atMs - previous.atMs) > 2 * SETTLE_MS || now.topology !== previous.topology) return false;
-  const { units, links, startedAtMs } = now.facts;
-  if (units.size === 0 && ['unknown', 'starting'].includes(now.verdict) && now.atMs - startedAtMs < SETTLE_MS)
-    return [...links.values()].some((link) => sshFailureOf(link)?.kind === 'refused');
-  const known = { subjects: faultsOf(previous).flatMap(({ subjects }) => subjects) };
+const isTransientChange = (previous: Cluster, current: Cluster): boolean => {
+  if (Math.abs(current.atMs - previous.atMs) > 2 * SETTLE_MS || current.topology !== previous.topology)
+    return false;
+  const { units, links, startedAtMs } = current.facts;
+  const awaitsFirstData =
+    units.size === 0 &&
+    ['unknown', 'starting'].includes(current.verdict) &&
+    current.atMs - startedAtMs < SETTLE_MS;
+  if (awaitsFirstData)
+    return [...links.values()].some((connection) => sshFailureOf(connection)?.kind === 'refused');
+  const previousFaults = { subjects: faultsOf(previous).flatMap(({ subjects }) => subjects) };
+  const hasGoneDown = current.verdict === 'down' && previous.verdict !== 'down';
   return (
-    (now.verdict !== 'down' || previous.verdict === 'down') &&
-    known.subjects.some((subject) => isJustRetried(now, subject)) &&
-    faultsOf(now).every(({ subjects }) => subjects.every((subject) => hasSubject(known, subject)))
+    !hasGoneDown &&
+    previousFaults.subjects.some((subject) => isJustRetried(current, subject)) &&
+    faultsOf(current).every(({ subjects }) =>
+      subjects.every((subject) => hasSubject(previousFaults, subject)),
+    )
   );
 };
 
 const isComingUp = (verdict: Verdict): boolean => verdict === 'starting' || verdict === 'late';
 
+/** True if at least one node is booting, and no node is known to be up. */
+const isWholeClusterBooting = ({ cluster, facts }: AppState): boolean => {
+  const snapshots = [...facts.units].flatMap(([node, snapshot]) =>
+    cluster.nodes.get(node)?.reachable ? snapshot : [],
+  );
+  // A healthy node is up, even if its systemd has not been read yet.
+  const hasHealthyNode = [...cluster.nodes.values()].some(({ verdict }) => verdict === 'ok');
+  return snapshots.some(isSystemBooting) && !snapshots.some(isSystemUp) && !hasHealthyNode;
+};
+
+/** True if the cluster's boot still waits for this node: to power on, to finish its steps, or to pass its checks. */
+const isNodeBootPending = (
+  { cluster, nowMs }: AppState,
+  { node, seen, entries, readyAtMs = 0 }: NodeBoot,
+  bootSinceMs: number,
+): boolean => {
+  if (!seen) return cluster.nodes.get(node)?.verdict !== 'ok' && nowMs - bootSinceMs < POWER_ON_MS;
+  const hasUnfinishedStep = entries.some(({ name, state }) => state !== 'done' && name !== 'ready');
+  const awaitsFirstVerdict =
+    cluster.headline.verdict === 'unknown' && Math.abs(nowMs - readyAtMs) < 2 * SETTLE_MS;
+  return hasUnfinishedStep || awaitsFirstVerdict;
+};
+
 /** When the boot of the whole cluster began; undefined if there is none, or it has ended. */
-const bootSince = (state: AppState): number | undefined => {
-  const { cluster, facts, nowMs } = state;
+const clusterBootStartMs = (state: AppState): number | undefined => {
+  const { cluster, nowMs } = state;
   // In the past, time may run backwards.
   const bootSinceMs = (state.bootSinceMs ?? 0) <= nowMs ? state.bootSinceMs : undefined;
   const sinceMs = bootSinceMs ?? nowMs;
-  if (bootSinceMs === undefined) {
-    const reached = [...facts.units].flatMap(([node, one]) =>
-      cluster.nodes.get(node)?.reachable ? one : [],
-    );
-    // Nodes whose systemd is not known yet may have been serving all along.
-    const isServing = [...cluster.nodes.values()].some(({ verdict }) => verdict === 'ok');
-    if (!reached.some(isSystemBooting) || reached.some(isSystemUp) || isServing) return undefined;
-  }
+  if (bootSinceMs === undefined && !isWholeClusterBooting(state)) return undefined;
   const { nodes } = bootOf({ ...state, held: undefined });
   if (nodes.some(({ over, elapsedMs = 0 }) => !over && elapsedMs > BOOT_MAX_MS)) return undefined;
-  const isOpen = nodes.some(({ node, seen, entries, readyAtMs = 0 }) =>
-    seen
-      ? entries.some(({ name, state: entryState }) => entryState !== 'done' && name !== 'ready') ||
-        (cluster.headline.verdict === 'unknown' && Math.abs(nowMs - readyAtMs) < 2 * SETTLE_MS)
-      : cluster.nodes.get(node)?.verdict !== 'ok' && nowMs - sinceMs < POWER_ON_MS,
-  );
-  return (isOpen || isComingUp(cluster.verdict)) && nowMs - sinceMs < BOOT_MAX_MS ? sinceMs : undefined;
+  const hasPendingNode = nodes.some((boot) => isNodeBootPending(state, boot, sinceMs));
+  return (hasPendingNode || isComingUp(cluster.verdict)) && nowMs - sinceMs < BOOT_MAX_MS
+    ? sinceMs
+    : undefined;
 };
 
-/** Updates the fields that the header carries from one judgement to the next. */
+/** Updates the fields that the header carries from one evaluation to the next. */
 export const withStory = (before: AppState, state: AppState): AppState => {
   const previous = before.steadied ?? before.cluster;
   const isLive = state.mode.source !== 'past';
@@ -86,12 +109,12 @@ export const withStory = (before: AppState, state: AppState): AppState => {
   return {
     ...state,
     steadied: isLive && isTransientChange(previous, state.cluster) ? previous : undefined,
-    bootSinceMs: bootSince(state),
+    bootSinceMs: clusterBootStartMs(state),
     healthySinceMs: isHealthy ? (state.healthySinceMs ?? state.nowMs) : undefined,
   };
 };
 
-/** Returns the state for the header, which keeps the previous judgement during a transient change. */
+/** Returns the state for the header, which keeps the previous evaluation during a transient change. */
 export const toldState = oncePerState((state) =>
   state.steadied === undefined ? state : { ...state, cluster: state.steadied },
 );
@@ -99,32 +122,39 @@ export const toldState = oncePerState((state) =>
 /** True if a subject of the finding has already worked in this boot, so that it no longer counts as starting. */
 const hasWorked = (cluster: Cluster, { subjects }: Finding): boolean =>
   instancesAmong(cluster, subjects).some(({ provenMs }) => provenMs !== undefined) ||
-  subjects.some((one) => one.kind === 'service' && cluster.services.get(one.service)?.quorum?.everHeld);
+  subjects.some(
+    (subject) => subject.kind === 'service' && cluster.services.get(subject.service)?.quorum?.everHeld,
+  );
 
-const isBootStory = (state: AppState): boolean => {
-  const { cluster, nowMs, bootSinceMs = Infinity } = shown(state);
-  if (bootSinceMs > nowMs)
-    return (
-      cluster.headline.verdict === 'starting' &&
-      bootOf(state).nodes.some(({ seen, over, elapsedMs = 0 }) => seen && !over && elapsedMs < BOOT_MAX_MS)
-    );
+/** True if the fault is normal during a boot of the whole cluster that began at `bootSinceMs`. */
+const isExpectedDuringBoot = (state: AppState, cause: Finding, bootSinceMs: number): boolean => {
+  const { cluster, nowMs } = shown(state);
   const { phase, nodes } = bootOf(state);
-  const isExpected = (cause: Finding): boolean => {
-    const { hidesInstances, isStarting, isTransient } = detectorOf(cause);
-    if (hidesInstances || isStarting) {
-      const hasBegun = nodes.some(({ node, seen, over }) => cause.nodes.includes(node) && seen && !over);
-      const wasOff = isStarting || (!hasBegun && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS);
-      return wasOff && nowMs - bootSinceMs < POWER_ON_MS;
-    }
-    const isHiccup = cause.verdict !== 'down' && nowMs - cause.sinceMs < HICCUP_MS;
-    return (
-      // A step that is late may hang, so the header shows it with its log instead of the progress.
-      (cause.verdict === 'late' && cause.subjects.every(({ kind }) => kind !== 'step')) ||
-      (!!isTransient && phase === 'booting' && (isHiccup || !hasWorked(cluster, cause)))
-    );
-  };
+  const { hidesInstances, isStarting, isTransient } = detectorOf(cause);
+  if (hidesInstances || isStarting) {
+    const wasSeenBooting = nodes.some(({ node, seen, over }) => cause.nodes.includes(node) && seen && !over);
+    const wasPoweredOff = isStarting || (!wasSeenBooting && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS);
+    return wasPoweredOff && nowMs - bootSinceMs < POWER_ON_MS;
+  }
+  // A service may be late. A late step may hang, so the header shows it with its log instead of the progress.
+  if (cause.verdict === 'late' && cause.subjects.every(({ kind }) => kind !== 'step')) return true;
+  if (!isTransient || phase !== 'booting') return false;
+  const isBriefSlowdown = cause.verdict !== 'down' && nowMs - cause.sinceMs < BOOT_SLOWDOWN_MS;
+  return isBriefSlowdown || !hasWorked(cluster, cause);
+};
+
+const isNodeBooting = ({ seen, over, elapsedMs = 0 }: NodeBoot): boolean =>
+  seen && !over && elapsedMs < BOOT_MAX_MS;
+
+/** True if the cluster or some of its nodes are booting, and the boot explains every fault. */
+const showsBootProgress = (state: AppState): boolean => {
+  const { cluster, nowMs, bootSinceMs = Infinity } = shown(state);
+  const isClusterBoot = bootSinceMs <= nowMs;
+  if (!isClusterBoot)
+    return cluster.headline.verdict === 'starting' && bootOf(state).nodes.some(isNodeBooting);
+  const { nodes } = bootOf(state);
   return (
-    faultsOf(cluster).every(isExpected) &&
+    faultsOf(cluster).every((cause) => isExpectedDuringBoot(state, cause, bootSinceMs)) &&
     nodes.every(({ entries }) => entries.every((entry) => entry.state !== 'failed'))
   );
 };
@@ -139,10 +169,10 @@ const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster
   const { topology } = cluster;
   const services = plans.flatMap(touchedUnits).map((unit) => serviceByUnit(topology, unit)?.name);
   // Another member that goes down during the restart is a real fault.
-  const isSilent = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
+  const hasDownInstance = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
   return (
     detectorOf(cause).isTransient === true &&
-    (cause.after !== undefined || !isSilent) &&
+    (cause.after !== undefined || !hasDownInstance) &&
     cause.services.every((name) =>
       [name, ...hardClosure(topology, name)].some((one) => services.includes(one)),
     )
@@ -150,14 +180,15 @@ const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster
 };
 
 /** Returns when this subject began to fail. The cause's own `sinceMs` is that of its first subject. */
-const faultSince = (cluster: Cluster, cause: Finding, subject: Subject): number => {
+const faultStartMs = (cluster: Cluster, cause: Finding, subject: Subject): number => {
   const [instance] = instancesAmong(cluster, [subject]);
-  const own =
+  const subjectState =
     subject.kind === 'node' ? cluster.nodes.get(subject.node) : (instance ?? subjectStep(cluster, subject));
-  return instance?.downSinceMs ?? (own ?? cause).sinceMs;
+  return instance?.downSinceMs ?? (subjectState ?? cause).sinceMs;
 };
 
-const isActionStory = (rollout: Rollout, cluster: Cluster): boolean => {
+/** True if the rollout is working towards a healthy state, and explains every fault. */
+const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
   const { plan, startedAtMs } = rollout;
   const isOnHold = rollout.state === 'paused' || singleActionOf(rollout)?.phase === 'waiting';
   const isFix = plan.verb === 'fix';
@@ -165,25 +196,19 @@ const isActionStory = (rollout: Rollout, cluster: Cluster): boolean => {
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');
   const plans = steps.map((step) => step.plan);
   // A unit that fails after its step has ended is unexpected. Older faults were listed in the fix's confirmation.
+  const isSubjectExpected = (cause: Finding, subject: Subject): boolean =>
+    steps.some((step) => step.state !== 'ended' && touches(step.plan, cluster, subject)) ||
+    (isFix && faultStartMs(cluster, cause, subject) < startedAtMs);
   const isExpected = (cause: Finding): boolean =>
     isSideEffectOf(plans, cause, cluster) ||
-    (cause.subjects.length > 0 &&
-      cause.subjects.every(
-        (subject) =>
-          steps.some((step) => step.state !== 'ended' && touches(step.plan, cluster, subject)) ||
-          (isFix && faultSince(cluster, cause, subject) < startedAtMs),
-      ));
+    (cause.subjects.length > 0 && cause.subjects.every((subject) => isSubjectExpected(cause, subject)));
   // Errors of clients are expected during a restart. Errors of the restarted unit may mean a bad setting.
-  const isSpreading = cluster.warnings.some(({ subjects, sinceMs }) =>
-    steps.some(
-      (step) =>
-        !isFix &&
-        sinceMs > startedAtMs &&
-        step.state === 'ended' &&
-        subjects.some((one) => touches(step.plan, cluster, one)),
-    ),
-  );
-  return !isSpreading && faultsOf(cluster).every(isExpected);
+  const wasRestarted = (subject: Subject): boolean =>
+    steps.some((step) => step.state === 'ended' && touches(step.plan, cluster, subject));
+  const hasWarningAfterRestart =
+    !isFix &&
+    cluster.warnings.some(({ subjects, sinceMs }) => sinceMs > startedAtMs && subjects.some(wasRestarted));
+  return !hasWarningAfterRestart && faultsOf(cluster).every(isExpected);
 };
 
 export type Story = { readonly kind: 'rollout'; readonly rollout: Rollout } | { readonly kind: 'boot' };
@@ -192,12 +217,12 @@ export type Story = { readonly kind: 'rollout'; readonly rollout: Rollout } | { 
 export const storyOf = (state: AppState): Story | undefined => {
   const { cluster } = shown(state);
   if (state.fleet !== undefined || cluster.oldMs !== undefined) return undefined;
-  const rollout = ownRunningRollouts(state).find((one) => isActionStory(one, cluster));
+  const rollout = ownRunningRollouts(state).find((one) => showsRolloutProgress(one, cluster));
   if (rollout !== undefined) return { kind: 'rollout', rollout };
-  return isBootStory(state) ? { kind: 'boot' } : undefined;
+  return showsBootProgress(state) ? { kind: 'boot' } : undefined;
 };
 
-/** Whether one sentence says it all: the cluster is healthy, or its first answers are still awaited. */
+/** True if the header needs only one sentence: the cluster is healthy, or its first poll has not ended. */
 export const hasQuietHeader = (state: AppState): boolean => {
   const { headline, findings } = shown(toldState(state)).cluster;
   const { verdict, users, cause, remedy, here } = headline;

@@ -12,8 +12,8 @@ const TEXT_MAX = 80;
 /** Adds typed text to the open input; without one the text is dropped. */
 export const typeText = (state: AppState, text: string): AppState =>
   state.ui.dialog === undefined && state.ui.commandLine === undefined
-    ? editText(state, (before) => [...before, ...text].slice(0, TEXT_MAX).join(''))
-    : editText(state, (before) => `${before}${text}`);
+    ? editText(state, (current) => [...current, ...text].slice(0, TEXT_MAX).join(''))
+    : editText(state, (current) => `${current}${text}`);
 
 export const editText = (state: AppState, edit: (text: string) => string): AppState => {
   const { dialog, filter, palette, commandLine } = state.ui;

@@ -11,7 +11,7 @@ export const SAMPLE_MS = 10_000;
 /** The greatest length of a curve's time axis, in samples. */
 export const SAMPLES_KEPT = 90;
 /** A healthy cluster redraws its curves only once in this many samples, because movement costs bytes and distracts. */
-const STILL_SAMPLES = 6;
+const SAMPLES_PER_REDRAW = 6;
 
 /** The key of a path's figures in a sample. */
 export const pathTrendId = (service: ServiceName, path: string): ResourceId => `path:${service} ${path}`;
@@ -23,12 +23,11 @@ const takeSample = (state: AppState): ReadonlyMap<ResourceId, Figures> => {
   for (const [name, { instances }] of cluster.services)
     sample.set(`service:${name}`, together(instances.flatMap((id) => figures.get(id) ?? [])));
   for (const name of cluster.nodes.keys()) sample.set(`node:${name}`, hostFigures(state, name));
-  for (const [service, all] of trafficByService(cluster))
-    for (const [path, same] of Map.groupBy(
-      all.flatMap(({ paths = [] }) => paths),
-      ({ path }) => path,
-    ))
-      sample.set(pathTrendId(service, path), together(same.map(pathFigures)));
+  for (const [service, traffic] of trafficByService(cluster)) {
+    const pathsOfAllInstances = traffic.flatMap(({ paths = [] }) => paths);
+    for (const [path, pathTraffic] of Map.groupBy(pathsOfAllInstances, ({ path }) => path))
+      sample.set(pathTrendId(service, path), together(pathTraffic.map(pathFigures)));
+  }
   return sample;
 };
 
@@ -45,24 +44,30 @@ const samplesBefore = ({ slot: newest, samples }: Trends, slot: number): Samples
   if (slot === newest) return samples.slice(0, -1);
   // If the clock was set back, the curves begin anew.
   if (slot < newest) return [];
-  const gap = samples.length === 0 ? 0 : Math.min(SAMPLES_KEPT, slot - newest - 1);
-  return [...samples, ...new Array<undefined>(gap)];
+  const missedSlots = samples.length === 0 ? 0 : Math.min(SAMPLES_KEPT, slot - newest - 1);
+  return [...samples, ...new Array<undefined>(missedSlots)];
 };
 
+/** Adds a sample if a new slot has begun. Slots are the sampling intervals, numbered from the console's start. */
 export const withTrends = (state: AppState): AppState => {
   const { cluster, facts, nowMs, trends = initialTrends() } = state;
   const slot = Math.floor((nowMs - facts.startedAtMs) / SAMPLE_MS);
-  // The first sample is replaced on every update, while the first answers are still arriving.
+  // The first sample is replaced on every update, while the first poll results are still arriving.
   if (slot === trends.slot && slot !== 0) return state;
   // A clock that steps back a little must not erase the curves.
-  if (slot < trends.slot && slot > trends.slot - STILL_SAMPLES) return state;
-  const live = { ...state, held: undefined };
-  const samples = [...samplesBefore(trends, slot), takeSample(live)].slice(-SAMPLES_KEPT);
-  const isSameMinute = Math.floor(slot / STILL_SAMPLES) === Math.floor(trends.slot / STILL_SAMPLES);
-  const isStill = cluster.verdict === 'ok' && isSameMinute && slot >= STILL_SAMPLES;
+  if (slot < trends.slot && slot > trends.slot - SAMPLES_PER_REDRAW) return state;
+  const liveState = { ...state, held: undefined };
+  const samples = [...samplesBefore(trends, slot), takeSample(liveState)].slice(-SAMPLES_KEPT);
+  const isSameMinute = Math.floor(slot / SAMPLES_PER_REDRAW) === Math.floor(trends.slot / SAMPLES_PER_REDRAW);
+  const skipsRedraw = cluster.verdict === 'ok' && isSameMinute && slot >= SAMPLES_PER_REDRAW;
   return {
     ...state,
-    trends: { slot, samples, drawn: isStill ? trends.drawn : samples, measured: measuredFigures(live) },
+    trends: {
+      slot,
+      samples,
+      drawn: skipsRedraw ? trends.drawn : samples,
+      measured: measuredFigures(liveState),
+    },
   };
 };
 

@@ -4,9 +4,9 @@ import { isFolded } from '../model/topology/graph.ts';
 import { type ServiceName, SYSTEM_LEVEL } from '../model/topology.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
-const BROKEN: readonly Verdict[] = ['down', 'late', 'degraded'];
+const FAULT_VERDICTS: readonly Verdict[] = ['down', 'late', 'degraded'];
 
-const shutId = (id: ResourceId): ResourceId => `shut:${id}`;
+const foldedId = (id: ResourceId): ResourceId => `shut:${id}`;
 
 /** Records that the operator has unfolded or folded a row. A folded row is stored as `shut:<id>`. */
 export const withFold = (
@@ -15,25 +15,25 @@ export const withFold = (
   isOpen: boolean,
 ): ReadonlySet<ResourceId> => {
   const next = new Set(choices);
-  next.delete(isOpen ? shutId(id) : id);
-  next.add(isOpen ? id : shutId(id));
+  next.delete(isOpen ? foldedId(id) : id);
+  next.add(isOpen ? id : foldedId(id));
   return next;
 };
 
 /** The level of the operating system stays folded until one of its units fails or the operator unfolds it. */
-const isSystemShut = (state: AppState): boolean => {
-  const units = state.topology.services.filter(isFolded);
-  if (units.length === 0 || state.ui.unfolded.has(`level:${SYSTEM_LEVEL}`)) return false;
+const isSystemLevelFolded = (state: AppState): boolean => {
+  const systemServices = state.topology.services.filter(isFolded);
+  if (systemServices.length === 0 || state.ui.unfolded.has(`level:${SYSTEM_LEVEL}`)) return false;
   const broken = brokenServices(state);
-  return !units.some(({ name }) => broken.has(name));
+  return !systemServices.some(({ name }) => broken.has(name));
 };
 
 export const foldedLevelsOf = (state: AppState): ReadonlySet<number> =>
   new Set([
     ...state.topology.levels.flatMap(({ number }) =>
-      state.ui.unfolded.has(shutId(`level:${number}`)) ? [number] : [],
+      state.ui.unfolded.has(foldedId(`level:${number}`)) ? [number] : [],
     ),
-    ...(isSystemShut(state) ? [SYSTEM_LEVEL] : []),
+    ...(isSystemLevelFolded(state) ? [SYSTEM_LEVEL] : []),
   ]);
 
 /** The operating system stays unfolded after a recovery, so that a unit that keeps failing does not move the rows. */
@@ -45,11 +45,12 @@ const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
   const broken = new Set<ServiceName>();
   for (const { service, node, verdict } of cluster.instances.values()) {
     const host = cluster.nodes.get(node);
-    if (BROKEN.includes(verdict) && host?.reachable && host.overdue === undefined) broken.add(service);
+    if (FAULT_VERDICTS.includes(verdict) && host?.reachable && host.overdue === undefined)
+      broken.add(service);
   }
   for (const { atMs, subject, from } of events) {
     if (nowMs - atMs > STAYS_UNFOLDED_MS) break;
-    if (subject.kind === 'instance' && from !== undefined && BROKEN.includes(from))
+    if (subject.kind === 'instance' && from !== undefined && FAULT_VERDICTS.includes(from))
       broken.add(subject.service);
   }
   return broken;

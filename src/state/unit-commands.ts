@@ -1,4 +1,7 @@
-/** Decides which keys of the units view need their unit to be watched first. */
+/**
+ * The units view also lists units that are not watched, which means that they belong to no service of the topology.
+ * This module decides which keys need such a unit to be watched first, and how the job of a timer is run.
+ */
 
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { RolloutRequest } from '../model/rollout.ts';
@@ -27,7 +30,7 @@ const needsService = (state: AppState, { command, scopes }: KeyRow): boolean =>
     !scopes.includes('impact'));
 
 /** If the cursor is on an active timer: its row, with the timer's job as the unit. */
-const jobRow = (state: AppState): UnitRow | undefined => {
+const timerJobRow = (state: AppState): UnitRow | undefined => {
   const row = selectedUnit(state);
   return row?.listed.job === undefined
     ? undefined
@@ -36,7 +39,7 @@ const jobRow = (state: AppState): UnitRow | undefined => {
 
 /** The request that runs the job of the selected timer now, on the nodes of its row; undefined for other rows. */
 export const jobRequest = (state: AppState): RolloutRequest | undefined => {
-  const row = jobRow(state);
+  const row = timerJobRow(state);
   if (row === undefined) return undefined;
   const targets = watchedAs(state, row).flatMap((id) => targetOf(id) ?? []);
   const name = `${unitLabel(row.listed.unit)} on ${plural(targets.length, 'node')}`;
@@ -45,13 +48,13 @@ export const jobRequest = (state: AppState): RolloutRequest | undefined => {
 
 /** True if the job of the selected timer can be run alone, or else why not; undefined for other rows. */
 export const mayRunJob = (state: AppState): true | string | undefined => {
-  const row = jobRow(state);
+  const row = timerJobRow(state);
   return row && (siblingsRefusal(state, row) ?? true);
 };
 
 /** The selected row, if its unit must be watched before this key can act. */
 export const unitToWatch = (state: AppState, binding: KeyRow): UnitRow | undefined => {
   if (!needsService(state, binding)) return undefined;
-  const row = (binding.command === 'act' && jobRow(state)) || selectedUnit(state);
+  const row = (binding.command === 'act' && timerJobRow(state)) || selectedUnit(state);
   return row !== undefined && watchedAs(state, row).includes(undefined) ? row : undefined;
 };

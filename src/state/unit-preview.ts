@@ -19,9 +19,12 @@ import type { AppState, UnitPreview } from './state.ts';
 const withObservation = (facts: ClusterFacts, observation: Observation): ClusterFacts => {
   if (observation.kind !== 'units') return observe(facts, [observation]);
   const { node, snapshot } = observation;
-  const live = facts.units.get(node) ?? snapshot;
-  const added = snapshot.units.filter(({ unit }) => unitIn(live, unit) === undefined);
-  return { ...facts, units: new Map(facts.units).set(node, { ...live, units: [...live.units, ...added] }) };
+  const liveSnapshot = facts.units.get(node) ?? snapshot;
+  const addedUnits = snapshot.units.filter(({ unit }) => unitIn(liveSnapshot, unit) === undefined);
+  return {
+    ...facts,
+    units: new Map(facts.units).set(node, { ...liveSnapshot, units: [...liveSnapshot.units, ...addedUnits] }),
+  };
 };
 
 /** Returns the copy of the state in which the unit of its preview is watched. */
@@ -49,7 +52,9 @@ export const previewFor = (
   request: PlanRequest | RolloutPlan,
 ): UnitPreview | undefined =>
   unitPreview &&
-  targetsOf(request).some((one) => hasInstance(unitPreview.inventory, one) && !hasInstance(inventory, one))
+  targetsOf(request).some(
+    (target) => hasInstance(unitPreview.inventory, target) && !hasInstance(inventory, target),
+  )
     ? unitPreview
     : undefined;
 

@@ -1,4 +1,7 @@
-/** Computes the rows of the view of all units. Pure. */
+/**
+ * Computes the rows of the units view. The rows merge two sources: each node's list of all units, and the newer facts
+ * about the watched units, which are those of the topology. Pure.
+ */
 
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -18,11 +21,13 @@ import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
 
 /** The fields of a unit that belongs to an instance. `word` is its short status, such as "exit 1" or "leader". */
-type Judged = Partial<Pick<InstanceState, 'verdict' | 'word'> & Record<'isCause' | 'isSystem', boolean>>;
-type Placed = { readonly node: NodeName; readonly listed: ListedUnit & Judged };
+type InstanceStatus = Partial<
+  Pick<InstanceState, 'verdict' | 'word'> & Record<'isCause' | 'isSystem', boolean>
+>;
+type UnitOnNode = { readonly node: NodeName; readonly listed: ListedUnit & InstanceStatus };
 
 /** One unit in one state. As in the tree, its memory and CPU are the sums over its nodes. */
-export type UnitRow = Placed & {
+export type UnitRow = UnitOnNode & {
   readonly id: ResourceId;
   readonly nodes: readonly NodeName[];
   /** Set on the row of one node below an unfolded row. */
@@ -30,24 +35,28 @@ export type UnitRow = Placed & {
 };
 
 /** Returns the verdict of a listed unit; undefined for an inactive unit that is not expected to run. */
-export const unitVerdict = (listed: Placed['listed']): Verdict | undefined => {
+export const unitVerdict = (listed: UnitOnNode['listed']): Verdict | undefined => {
   if ((listed.verdict ?? 'ok') !== 'ok') return listed.verdict;
   if (hasFailed(listed)) return 'down';
-  return isRunning(listed) ? 'ok' : isInactive(listed) ? undefined : 'starting';
+  if (isRunning(listed)) return 'ok';
+  return isInactive(listed) ? undefined : 'starting';
 };
 
-/** Order: the cause (where the cursor starts), failed, unhealthy, services, daemons, timers, others, inactive. */
-const rankOf = (listed: Placed['listed']): number => {
+/** The order of the rows when they are sorted by state. The cause is first, because the cursor starts there. */
+const RANK = { cause: 0, failed: 1, unhealthy: 2, service: 3, daemon: 4, timer: 5, other: 6, inactive: 7 };
+
+const rankOf = (listed: UnitOnNode['listed']): number => {
   const verdict = unitVerdict(listed);
-  if (verdict === undefined) return 7;
-  if (verdict !== 'ok') return listed.isCause ? 0 : verdict === 'down' ? 1 : 2;
-  if (listed.isSystem === false) return 3;
-  if (listed.unit.endsWith('.timer')) return 5;
-  return hasProcesses(listed) && listed.unit.endsWith('.service') ? 4 : 6;
+  if (verdict === undefined) return RANK.inactive;
+  if (verdict !== 'ok' && listed.isCause) return RANK.cause;
+  if (verdict !== 'ok') return verdict === 'down' ? RANK.failed : RANK.unhealthy;
+  if (listed.isSystem === false) return RANK.service;
+  if (listed.unit.endsWith('.timer')) return RANK.timer;
+  return hasProcesses(listed) && listed.unit.endsWith('.service') ? RANK.daemon : RANK.other;
 };
 
 /** The sort key for each column. The largest value comes first, and unknown values come last. */
-const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefined>> = {
+const SORT_KEYS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefined>> = {
   state: (listed) => -rankOf(listed),
   memory: ({ bytes }) => bytes,
   cpu: ({ cpu }) => cpu?.at(-1),
@@ -56,24 +65,39 @@ const WEIGHTS: Readonly<Record<UnitSort, (listed: ListedUnit) => number | undefi
 };
 
 /** The watched units of each connected node. Their state is newer than the unit list, and is known without it. */
-const watchedOf = oncePer(shownCluster, (state) => {
+const watchedUnitsOf = oncePer(shownCluster, (state) => {
   const cluster = shownCluster(state);
   const cause = leadingCause(cluster);
-  const byUnit = Map.groupBy(cluster.instances.values(), ({ node, unit }) => `${node} ${unit?.unit}`);
-  const connected = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));
-  const nodes = connected.map(({ name: node, tags }) => {
+  const instancesByUnit = Map.groupBy(
+    cluster.instances.values(),
+    ({ node, unit }) => `${node} ${unit?.unit}`,
+  );
+  const connectedNodes = state.inventory.nodes.filter(({ name }) => isLinkUp(cluster, name));
+  const nodes = connectedNodes.map(({ name: node, tags }) => {
     const watched = cluster.facts.units.get(node)?.units.flatMap(({ unit, id = unit, load, active, sub }) => {
-      const [instance] = byUnit.get(`${node} ${unit}`) ?? [];
+      const [instance] = instancesByUnit.get(`${node} ${unit}`) ?? [];
       const { verdict, service = '' } = instance ?? {};
       if (verdict === undefined && (!isLoaded({ load }) || unit.endsWith('.target'))) return [];
-      const word = instance?.verdict === 'ok' ? roleText(state.topology, instance) : instance?.word;
+      const shortStatus = instance?.verdict === 'ok' ? roleText(state.topology, instance) : instance?.word;
       const usage = cluster.facts.units.get(node)?.usage?.find((one) => one.unit === unit);
       const isCause = cause?.services.includes(service) && cause.nodes.includes(node);
       const isSystem = verdict && serviceByName(state.topology, service)?.system === true;
-      return { unit, id, active, sub, verdict, word, isCause, isSystem, usage, isWatchable: true };
+      return {
+        unit,
+        id,
+        active,
+        sub,
+        verdict,
+        word: shortStatus,
+        isCause,
+        isSystem,
+        usage,
+        isWatchable: true,
+      };
     });
     return { node, tags, watched };
   });
+  // The key lets the row cache compare these units by value.
   return { nodes, key: JSON.stringify(nodes) };
 });
 
@@ -88,59 +112,77 @@ const withUsage = (listed: ListedUnit, usage: UnitUsage | undefined): ListedUnit
       };
 
 /** The unit of a row with several nodes. A role or a status is kept only if all of them have it. */
-const combined = (first: Placed['listed'], members: readonly Placed[]): Placed['listed'] => {
+const mergeUnits = (first: UnitOnNode['listed'], members: readonly UnitOnNode[]): UnitOnNode['listed'] => {
   const sum = (figureOf: (listed: ListedUnit) => number | undefined): number =>
     members.reduce((total, { listed }) => total + (figureOf(listed) ?? 0), 0);
   return {
     ...first,
     word: unanimous(members.map(({ listed }) => listed.word)),
     bytes: sum(({ bytes }) => bytes) || first.bytes,
-    cpu: first.cpu?.map((_, at, { length }) => sum(({ cpu }) => cpu?.at(at - length))),
+    // The CPU histories may differ in length, so they are aligned at their newest sample.
+    cpu: first.cpu?.map((_, index, { length }) => sum(({ cpu }) => cpu?.at(index - length))),
   };
 };
 
-const rowsOf = (state: AppState): readonly UnitRow[] => {
-  const { ui, unitLists } = state;
-  const matches = filterOf(ui.filter.text);
-  const weigh = ({ listed }: Placed): number => WEIGHTS[ui.unitSort](listed) ?? -1;
-  const heavier = (one: Placed, other: Placed): number => weigh(other) - weigh(one);
-  const all = watchedOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
-    const units = new Map(unitLists.get(node)?.units.map((one) => [one.unit, one]));
-    // If the unit's state has changed since the list was read, the list's figures are outdated.
-    for (const { usage, ...one } of watched)
-      units.set(
-        one.id,
-        withUsage({ ...(units.get(one.id)?.sub === one.sub && units.get(one.id)), ...one }, usage),
-      );
+/** Returns the units of all connected nodes that match the filter. Facts about watched units override the list. */
+const filteredUnits = (state: AppState): readonly UnitOnNode[] => {
+  const matches = filterOf(state.ui.filter.text);
+  return watchedUnitsOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
+    const units = new Map(state.unitLists.get(node)?.units.map((listed) => [listed.unit, listed]));
+    for (const { usage, ...watchedUnit } of watched) {
+      const listed = units.get(watchedUnit.id);
+      // If the unit's state has changed since the list was read, the list's figures are outdated.
+      const isListCurrent = listed?.sub === watchedUnit.sub;
+      units.set(watchedUnit.id, withUsage({ ...(isListCurrent && listed), ...watchedUnit }, usage));
+    }
     return [...units.values()]
       .filter(({ unit, active, sub }) => matches?.(`${unit} ${active} ${sub} ${node}`, tags) ?? true)
       .map((listed) => ({ node, listed }));
   });
-  const groups = [...Map.groupBy(all, ({ listed }) => listed.unit)].flatMap(([unit, places]) => {
-    const byState = Map.groupBy(places, ({ listed }) => `${unitVerdict(listed)} ${listed.sub}`);
+};
+
+/** The nodes on which one unit has the same state. */
+type UnitGroup = UnitOnNode & { readonly id: ResourceId; readonly members: readonly UnitOnNode[] };
+
+/** Groups the units by name and state. Both the groups and their members are sorted by `sort`. */
+const sortedGroups = (units: readonly UnitOnNode[], sort: UnitSort): readonly UnitGroup[] => {
+  const sortKeyOf = ({ listed }: UnitOnNode): number => SORT_KEYS[sort](listed) ?? -1;
+  const largestFirst = (one: UnitOnNode, other: UnitOnNode): number => sortKeyOf(other) - sortKeyOf(one);
+  const groups = [...Map.groupBy(units, ({ listed }) => listed.unit)].flatMap(([unit, unitOnNodes]) => {
+    const byState = Map.groupBy(unitOnNodes, ({ listed }) => `${unitVerdict(listed)} ${listed.sub}`);
     return [...byState.values()].flatMap((members) => {
       // The id names a node and no state, so that the cursor stays with a unit that is stopped or repaired.
       const id = `unit:${unit} ${members[0]?.node}`;
-      const [first] = members.sort(heavier);
-      return first ? { ...first, listed: combined(first.listed, members), id, members } : [];
+      members.sort(largestFirst);
+      const [first] = members;
+      return first ? { ...first, listed: mergeUnits(first.listed, members), id, members } : [];
     });
   });
-  groups.sort((one, other) => heavier(one, other) || byUnitName(one.listed.unit, other.listed.unit));
-  return groups.flatMap(({ members, ...row }): readonly UnitRow[] => {
-    const below = members.length > 1 && ui.unfolded.has(row.id) ? members : [];
-    const idOn = (node: NodeName) => `unit:${row.listed.unit} @${node}`;
-    const children = below.map((one) => ({ ...one, id: idOn(one.node), nodes: [one.node], parent: row.id }));
+  return groups.sort(
+    (one, other) => largestFirst(one, other) || byUnitName(one.listed.unit, other.listed.unit),
+  );
+};
+
+/** Returns a row for each group, and below an unfolded group a row for each of its nodes. */
+const buildRows = (state: AppState): readonly UnitRow[] =>
+  sortedGroups(filteredUnits(state), state.ui.unitSort).flatMap(({ members, ...row }): readonly UnitRow[] => {
+    const visibleMembers = members.length > 1 && state.ui.unfolded.has(row.id) ? members : [];
+    const children = visibleMembers.map((member) => ({
+      ...member,
+      id: `unit:${row.listed.unit} @${member.node}`,
+      nodes: [member.node],
+      parent: row.id,
+    }));
     return [{ ...row, nodes: members.map(({ node }) => node) }, ...children];
   });
-};
 
 /** The rows are cached, because there may be 100,000 units and the state changes with every poll. */
 const rowCache = new WeakMap<UnitLists, { inputs: readonly unknown[]; rows: readonly UnitRow[] }>();
 
 export const unitRowsOf = (state: AppState): readonly UnitRow[] => {
-  const inputs = [watchedOf(state).key, state.ui.filter.text, state.ui.unitSort, state.ui.unfolded];
+  const inputs = [watchedUnitsOf(state).key, state.ui.filter.text, state.ui.unitSort, state.ui.unfolded];
   const cached = rowCache.get(state.unitLists);
-  const rows = cached?.inputs.every((part, at) => part === inputs[at]) ? cached.rows : rowsOf(state);
+  const rows = cached?.inputs.every((part, index) => part === inputs[index]) ? cached.rows : buildRows(state);
   rowCache.set(state.unitLists, { inputs, rows });
   return rows;
 };
@@ -150,9 +192,9 @@ export const watchedAs = (state: AppState, { listed, nodes }: UnitRow): readonly
   nodes.map((node) => {
     const id = unitSubject(state, listed.unit, node);
     const target = targetOf(id);
-    const isElsewhere =
+    const isWatchedOnlyElsewhere =
       target?.kind === 'instance' && !nodeByName(state.inventory, node)?.services.includes(target.service);
-    return isElsewhere ? undefined : id;
+    return isWatchedOnlyElsewhere ? undefined : id;
   });
 
 /** The instance or step of the row, or the service if it is the same on all nodes of the row. */

@@ -17,11 +17,11 @@ export const NEEDS_REBOOT = 'needs a reboot';
 
 /** The versions of the instance's units. A unit that was restarted since the reading has no pending change. */
 export const unitVersionsOf = (state: AppState, { service, node }: InstanceState): readonly UnitVersion[] => {
-  const read = state.versions?.get(node)?.units;
-  const spec = read && serviceByName(state.topology, service);
-  if (!read || !spec) return [];
+  const nodeVersions = state.versions?.get(node)?.units;
+  const spec = nodeVersions && serviceByName(state.topology, service);
+  if (!nodeVersions || !spec) return [];
   return unitsOf(spec, shown(state).facts.units.get(node)).flatMap((unit) => {
-    const version = read.find((one) => one.unit === unit.unit);
+    const version = nodeVersions.find((one) => one.unit === unit.unit);
     if (version === undefined) return [];
     return version.invocation === unit.invocation && isUp(unit) ? version : { ...version, changed: [] };
   });
@@ -44,12 +44,14 @@ const isNamedAfter = (packageName: string, unit: UnitName): boolean => {
 
 /** The installed version of these instances: "1.22.1", or "mixed" if they differ. Empty if none is known. */
 export const versionText = (state: AppState, instances: readonly InstanceState[]): string => {
-  const [version = '', other] = new Set(
+  const [version = '', secondVersion] = new Set(
     instances
       .flatMap((instance) => unitVersionsOf(state, instance).slice(0, 1))
-      .flatMap((one) => (one.package && isNamedAfter(one.package.name, one.unit) ? one.package.version : [])),
+      .flatMap((unit) =>
+        unit.package && isNamedAfter(unit.package.name, unit.unit) ? unit.package.version : [],
+      ),
   );
-  return other === undefined ? upstreamVersion(version) : 'mixed';
+  return secondVersion === undefined ? upstreamVersion(version) : 'mixed';
 };
 
 /** Whether the filter asks for what needs a restart or a reboot. */

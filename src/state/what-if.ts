@@ -10,18 +10,18 @@ import { type AppState, type ResourceId, shown } from './state.ts';
 
 /** The stop of an existing instance, service or node; undefined for anything else. */
 export const stopOf = (state: AppState, id: ResourceId | undefined): Stop | undefined => {
-  const now = shown(state);
+  const data = shown(state);
   const ref = refOf(id);
-  if (ref?.kind === 'instance') return instanceAt(now.cluster, ref) && ref;
-  if (ref?.kind === 'service' && now.cluster.services.has(ref.service)) return ref;
-  return ref?.kind === 'node' && now.cluster.nodes.has(ref.node) ? ref : undefined;
+  if (ref?.kind === 'instance') return instanceAt(data.cluster, ref) && ref;
+  if (ref?.kind === 'service' && data.cluster.services.has(ref.service)) return ref;
+  return ref?.kind === 'node' && data.cluster.nodes.has(ref.node) ? ref : undefined;
 };
 
-const whatIfsOf = oncePer(shownCluster, () => new Map<string, WhatIf>());
+const forecastCacheOf = oncePer(shownCluster, () => new Map<string, WhatIf>());
 
 export const whatIfOf = (state: AppState, stop: Stop): WhatIf => {
   const key = `${stop.kind} ${subjectName(stop)}`;
-  const found = whatIfsOf(state).get(key) ?? whatIf(shownCluster(state), stop);
-  whatIfsOf(state).set(key, found);
-  return found;
+  const forecast = forecastCacheOf(state).get(key) ?? whatIf(shownCluster(state), stop);
+  forecastCacheOf(state).set(key, forecast);
+  return forecast;
 };

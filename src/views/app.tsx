@@ -22,7 +22,7 @@ import { Paragraph } from './parts/text.tsx';
  * Replaces a confirmation that failed to render, and declines it, because nobody can agree to what was not shown. Keys
  * are then ignored for a moment, so that text typed for the confirmation does not act on the view.
  */
-const Decline = ({ message }: { readonly message: string }) => {
+const DeclineOnError = ({ message }: { readonly message: string }) => {
   const { dispatch } = useStore();
   const dialog = useSelector(({ ui }) => ui.dialog);
   useLayoutEffect(() => {
@@ -35,7 +35,7 @@ const Decline = ({ message }: { readonly message: string }) => {
 };
 
 /** Wraps a part of the frame. If the part throws, an error message of `rows` rows replaces it. */
-const Part = ({
+const GuardedPart = ({
   name,
   rows = 1,
   children,
@@ -62,20 +62,20 @@ const Dialog = () => {
   const commandLine = useSelector(({ ui }) => ui.commandLine);
   if (dialog === undefined && commandLine !== undefined)
     return (
-      <Part name="command input" rows={3}>
+      <GuardedPart name="command input" rows={3}>
         <CommandInput input={commandLine} />
-      </Part>
+      </GuardedPart>
     );
   if (dialog === undefined)
     return (
       palette && (
-        <Part name="palette" rows={3}>
+        <GuardedPart name="palette" rows={3}>
           <Palette typed={palette.text} />
-        </Part>
+        </GuardedPart>
       )
     );
   return (
-    <ErrorBoundary part="confirmation" fallback={(message) => <Decline message={message} />}>
+    <ErrorBoundary part="confirmation" fallback={(message) => <DeclineOnError message={message} />}>
       <Confirm dialog={dialog} />
     </ErrorBoundary>
   );
@@ -85,31 +85,31 @@ const Dialog = () => {
 const TooSmall = ({ rows }: { readonly rows: number }) => {
   useUnreadable('the terminal is too small to show the confirmation');
   return (
-    <Part name="header" rows={rows}>
+    <GuardedPart name="header" rows={rows}>
       <TinyScreen />
-    </Part>
+    </GuardedPart>
   );
 };
 
 const Screen = ({ headerRows }: { readonly headerRows: number }) => (
   <>
-    <Part name="header" rows={headerRows}>
+    <GuardedPart name="header" rows={headerRows}>
       <Header rows={headerRows} />
       <InterruptedRollout />
-    </Part>
-    <Part name="tabs">
+    </GuardedPart>
+    <GuardedPart name="tabs">
       <Tabs />
-    </Part>
+    </GuardedPart>
     <Region>
       <Region>
         <CurrentView />
       </Region>
       <Dialog />
     </Region>
-    <Part name="footer">
+    <GuardedPart name="footer">
       <StatusLines />
       <Footer />
-    </Part>
+    </GuardedPart>
   </>
 );
 

@@ -21,20 +21,20 @@ import { CURVED, UNIT_COLUMNS } from './tree/columns.ts';
 
 type Chart = Series & { readonly name: string; readonly text: (value: number) => string };
 
-const isKnown = ({ values }: Series): boolean => peakOf(values) !== undefined;
+const hasValues = ({ values }: Series): boolean => peakOf(values) !== undefined;
 
 const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
   CURVED.map((name) => ({
     name,
     text: name === 'latency' ? formatLatency : UNIT_COLUMNS[name].text,
     ...serviceSeries(trend, name),
-  })).filter(isKnown);
+  })).filter(hasValues);
 
 export const hostCharts = (state: AppState, node: NodeName): readonly Chart[] => {
   const trend = trendOf(drawnSamples(state), [`node:${node}`]);
   const text = (percent: number): string => `${percent} %`;
   const valuesOf = (name: keyof Figures) => onTimeAxis(trend.map((one) => one[name]));
-  return HOST_FIGURES.map((name) => ({ name, text, top: 100, values: valuesOf(name) })).filter(isKnown);
+  return HOST_FIGURES.map((name) => ({ name, text, top: 100, values: valuesOf(name) })).filter(hasValues);
 };
 
 const GAP = 2;
@@ -42,7 +42,7 @@ const GAP = 2;
 const SCALE_COLUMNS = 8;
 const MIN_COLUMNS = 23;
 const MARGINS = 4;
-const NAMES: Readonly<Record<string, string>> = {
+const CHART_TITLES: Readonly<Record<string, string>> = {
   cpu: 'CPU',
   requests: 'requests/s',
   latency: 'health check',
@@ -55,14 +55,14 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
   const theme = useTheme();
   const viewport = useViewport();
   const space = viewport.columns - MARGINS + GAP;
-  const fitting = charts.slice(0, Math.max(1, Math.floor(space / (MIN_COLUMNS + GAP))));
-  const columns = Math.floor(space / fitting.length) - GAP;
+  const visibleCharts = charts.slice(0, Math.max(1, Math.floor(space / (MIN_COLUMNS + GAP))));
+  const columns = Math.floor(space / visibleCharts.length) - GAP;
   const size = { columns: columns - SCALE_COLUMNS, rows };
   return (
     <Box paddingX={1} columnGap={GAP} flexShrink={0}>
-      {fitting.map(({ name, text, ...series }) => (
+      {visibleCharts.map(({ name, text, ...series }) => (
         <Stack key={name} width={columns}>
-          <Label>{`${NAMES[name] ?? name}, peak ${text(peakOf(series.values) ?? 0)}`}</Label>
+          <Label>{`${CHART_TITLES[name] ?? name}, peak ${text(peakOf(series.values) ?? 0)}`}</Label>
           <Box>
             <Stack
               width={SCALE_COLUMNS}
@@ -82,7 +82,8 @@ export const Curves = ({ charts, tone = 'ok', rows }: Props) => {
 };
 
 /** The least and the greatest height of a row of curves, with their titles. */
-const HEIGHT = { least: 4, most: 12 };
+const HEIGHT = { min: 4, max: 12 };
+const PREFERRED_COLUMNS = 1.6 * MIN_COLUMNS;
 
 /**
  * The graphs of the pane, in as many rows as fit. Errors are drawn if there were any, and the checks' latency if
@@ -93,17 +94,20 @@ export const Graphs = ({ scope }: ScopeProps) => {
   const { columns, rows } = useViewport();
   const samples = drawnSamples(state) ?? [];
   const [node] = scope.wholeNodes.length === 1 ? scope.wholeNodes : [];
-  const all = node ? hostCharts(state, node) : serviceCharts(trendOf(samples, trendIdsOf(scope)));
-  const charts = all.filter(({ name, values }) =>
-    name === 'errors' ? peakOf(values) : name !== 'latency' || all.length <= 2,
+  const availableCharts = node ? hostCharts(state, node) : serviceCharts(trendOf(samples, trendIdsOf(scope)));
+  const charts = availableCharts.filter(({ name, values }) =>
+    name === 'errors' ? peakOf(values) : name !== 'latency' || availableCharts.length <= 2,
   );
-  const wanted = Math.ceil(charts.length / Math.max(1, Math.floor(columns / (1.6 * MIN_COLUMNS))));
-  const bands = Math.max(1, Math.min(wanted, Math.floor((rows - 1) / HEIGHT.least)));
-  const height = Math.min(HEIGHT.most, Math.floor((rows - 1) / bands));
+  // A band is one row of charts. The last line of the pane is for the caption.
+  const preferredPerBand = Math.max(1, Math.floor(columns / PREFERRED_COLUMNS));
+  const preferredBands = Math.ceil(charts.length / preferredPerBand);
+  const bands = Math.max(1, Math.min(preferredBands, Math.floor((rows - 1) / HEIGHT.min)));
+  const chartsPerBand = Math.ceil(charts.length / bands);
+  const height = Math.min(HEIGHT.max, Math.floor((rows - 1) / bands));
   const tone = scope.instances.every(({ verdict }) => verdict === 'ok') ? 'ok' : 'faint';
   return (
     <>
-      {groupsOf(charts, (_, at) => Math.floor(at / Math.ceil(charts.length / bands))).map((band) => (
+      {groupsOf(charts, (_, index) => Math.floor(index / chartsPerBand)).map((band) => (
         <Curves key={band[0].name} charts={band} tone={tone} rows={Math.max(2, height - 1)} />
       ))}
       <Row paddingLeft={1}>

@@ -26,44 +26,45 @@ export const FigureTitle = ({ name, sort, ...span }: TitleProps) => {
 
 type Props = TreeColumns & {
   readonly versionText?: string;
-  readonly now?: Figures;
+  readonly values?: Figures;
   readonly trend?: readonly Figures[];
 };
 
-/** Shows the figures at the right edge of a tree row. Without `now`, shows their headings. */
+/** Shows the figures at the right edge of a tree row. Without `values`, shows their headings. */
 export const FigureCells = ({
   figures,
   sort,
-  curved: withCurve,
+  curved: figuresWithCurve,
   version,
   versionText,
-  now,
+  values,
   trend = [],
 }: Props) => {
   const theme = useTheme();
   const cells = figures.map((name) => {
     const { width, text } = UNIT_COLUMNS[name];
-    const curved = withCurve.find((one) => one === name);
-    const value = now?.[name];
+    const curveFigure = figuresWithCurve.find((one) => one === name);
+    const value = values?.[name];
+    const normalTone = sort === undefined || sort === name ? 'plain' : 'faint';
     const hasErrors = name === 'errors' && (value ?? 0) >= NOTABLE_ERRORS;
     return (
       <Fragment key={name}>
-        {now ? (
+        {values ? (
           <Span
             width={width}
             align="right"
-            tone={hasErrors ? 'down' : name === (sort ?? name) ? 'plain' : 'faint'}
+            tone={hasErrors ? 'down' : normalTone}
             text={value === undefined ? '' : clip(text(value), width - 1)}
           />
         ) : (
           <FigureTitle name={name} sort={sort} width={width} align="right" />
         )}
-        {curved && (
+        {curveFigure && (
           <Span
             tone={hasErrors ? 'down' : 'ok'}
             width={CURVE_COLUMNS}
             align="right"
-            text={curve(serviceSeries(trend, curved), { columns: CURVE_COLUMNS - 1, rows: 1 }, theme)}
+            text={curve(serviceSeries(trend, curveFigure), { columns: CURVE_COLUMNS - 1, rows: 1 }, theme)}
           />
         )}
       </Fragment>
@@ -77,8 +78,8 @@ export const FigureCells = ({
           <Span
             width={version}
             align="right"
-            tone={now ? 'faint' : 'column'}
-            text={clip(now ? (versionText ?? '') : 'VERSION', version - 1)}
+            tone={values ? 'faint' : 'column'}
+            text={clip(values ? (versionText ?? '') : 'VERSION', version - 1)}
           />
         </Spans>
       </Row>

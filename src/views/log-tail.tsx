@@ -1,4 +1,4 @@
-/** Shows the end of a log within another view: its last lines, remarks on them, or why there are none. */
+/** Shows the end of a log within another view: its last lines, notes on them, or why there are none. */
 
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
@@ -30,7 +30,7 @@ export const MissingLog = ({ node }: { readonly node: NodeName }) => {
   );
 };
 
-/** A remark on a node's log, such as that its clock is off. */
+/** A note on a node's log, such as that its clock is off. */
 export const LogRemark = ({ about, words, tone }: LogNote) => (
   <Field label={about} labelWidth={width(about) + 2} labelTone="strong" tone={tone}>
     {words}
@@ -58,6 +58,16 @@ export const LogLines = ({ lines }: { readonly lines: readonly SourcedLine[] }) 
 
 const HINT_FROM_ROWS = 8;
 
+/** Chooses the field for the source column. It omits what all instances have in common, because the title has that. */
+const sourceKeyFor = (
+  instances: readonly Record<'node' | 'service', string>[],
+): 'node' | 'service' | 'id' => {
+  const differs = (key: 'node' | 'service'): boolean =>
+    instances.some((instance) => instance[key] !== instances[0]?.[key]);
+  if (!differs('service')) return 'node';
+  return differs('node') ? 'id' : 'service';
+};
+
 /**
  * Merges the instances' last log lines, oldest first, with times on this host's clock. Explains an empty log.
  * The log view also has log files, health checks, whole stack traces and the addresses of clients.
@@ -68,34 +78,33 @@ export const LogTail = ({ scope }: ScopeProps) => {
   const { rows } = useViewport();
   const hasHint =
     rows >= HINT_FROM_ROWS && state.mode.source !== 'past' && refOf(scope.subject)?.kind !== 'level';
-  const count = rows - Number(hasHint);
-  const limit = nodesIn(scope.instances).length > LOG_NODES_MAX ? `more than ${LOG_NODES_MAX} nodes, ` : '';
-  const [first] = instances;
-  // The source column omits what all lines have in common, because the title has that.
-  const differs = (key: 'node' | 'service'): boolean => instances.some((one) => one[key] !== first?.[key]);
-  const sourceKey = differs('service') ? (differs('node') ? 'id' : 'service') : 'node';
+  const lineCount = rows - Number(hasHint);
+  const nodeLimitText =
+    nodesIn(scope.instances).length > LOG_NODES_MAX ? `more than ${LOG_NODES_MAX} nodes, ` : '';
+  const [firstInstance] = instances;
+  const sourceKey = sourceKeyFor(instances);
   const lines = instances
     .flatMap((instance) => {
       const skewMs = logSkewMs(state, instance.node);
       return condensedLog(instanceLog(state, instance), serviceByName(state.topology, instance.service))
-        .slice(-count)
+        .slice(-lineCount)
         .map((line) => ({ ...line, source: instance[sourceKey], atMs: line.atMs - skewMs }));
     })
     .toSorted((one, other) => one.atMs - other.atMs)
-    .slice(-count);
+    .slice(-lineCount);
   return (
     <Stack paddingRight={1}>
       {lines.length === 0 &&
-        first &&
-        (instanceLog(state, first).length > 0 ? (
+        firstInstance &&
+        (instanceLog(state, firstInstance).length > 0 ? (
           <Note tone="faint">The newest lines all look like health checks.</Note>
         ) : (
-          <MissingLog node={first.node} />
+          <MissingLog node={firstInstance.node} />
         ))}
       <LogLines lines={lines} />
       {hasHint && (
         <Row paddingLeft={1}>
-          <KeyHint command="logs">{`also shows ${limit}log files, health checks and addresses.`}</KeyHint>
+          <KeyHint command="logs">{`also shows ${nodeLimitText}log files, health checks and addresses.`}</KeyHint>
         </Row>
       )}
     </Stack>

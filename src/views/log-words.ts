@@ -1,4 +1,4 @@
-/** Gives all views the log lines of a unit, the status of its journal, and notes on the node's clock. */
+/** Formats log lines for all views: their colour, their time, and notes on the node's clock. */
 
 import type { Tone } from '../hooks/screen/theme.ts';
 import { skewMsOf } from '../logs/align-clocks.ts';
@@ -10,8 +10,10 @@ import { wallMs } from '../model/text/time-zone.ts';
 import { type AppState, shown } from '../state/state.ts';
 
 /** Only errors and warnings are coloured. */
-export const logTone = ({ priority }: LogLine): Tone =>
-  priority <= ERROR ? 'down' : priority === WARNING ? 'degraded' : 'plain';
+export const logTone = ({ priority }: LogLine): Tone => {
+  if (priority <= ERROR) return 'down';
+  return priority === WARNING ? 'degraded' : 'plain';
+};
 
 /** In the operator's time zone: "14:02:31", or "20 Nov 14:02:31" if it is not of today. */
 export const logTime = (state: AppState, { atMs }: Pick<LogLine, 'atMs'>): string => {
@@ -26,7 +28,7 @@ const roundedMs = (ms: number): number => {
   return Math.round(ms / stepMs) * stepMs;
 };
 
-/** A remark about a node's log, beside its lines. */
+/** A note about a node's log, which is shown above its lines. */
 export type LogNote = { readonly about: string; readonly words: string; readonly tone: 'degraded' | 'faint' };
 
 /** "2 h ahead". */
@@ -36,8 +38,8 @@ export const skewText = (skewMs: number): string =>
 /** A note if the node's clock differs from ours; empty if it is right. */
 export const clockNotes = (node: NodeName, skewMs: number): readonly LogNote[] => {
   if (skewMs === 0) return [];
-  const words = `its clock is ${skewText(skewMs)}${skewMs > 0 ? ' of' : ''} this host's; the sort order allows for that`;
-  return [{ about: node, words, tone: 'faint' }];
+  const message = `its clock is ${skewText(skewMs)}${skewMs > 0 ? ' of' : ''} this host's; the sort order allows for that`;
+  return [{ about: node, words: message, tone: 'faint' }];
 };
 
 /** How far the clock of the node's journal is ahead of ours, ms. */

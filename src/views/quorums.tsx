@@ -24,7 +24,8 @@ const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumS
   const marks = (members.length > MARKED_MEMBERS ? [] : members).map((node) => {
     const verdict = cluster.instances.get(instanceId(service, node))?.verdict ?? 'unknown';
     // The marks must agree with the count: a member that is starting may already vote.
-    const mark = voters.has(node) ? 'ok' : verdict === 'ok' && areVotersKnown ? 'degraded' : verdict;
+    const nonVoterMark = verdict === 'ok' && areVotersKnown ? 'degraded' : verdict;
+    const mark = voters.has(node) ? 'ok' : nonVoterMark;
     return <Span key={node} tone={mark} text={glyph(mark)} />;
   });
   return (

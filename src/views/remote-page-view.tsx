@@ -26,8 +26,8 @@ export const RemotePageView = () => {
   const { request, lines = [{ text: 'Reading from the nodes …', as: 'note' }] } = remotePage;
   return (
     <Page title={<Label tone="strong">{`${TITLES[request.kind]} ${request.service}`}</Label>}>
-      {[...lines.entries()].map(([place, { text, as }]) => (
-        <Paragraph key={place} tone={as && TONES[as]} marginTop={as === 'heading' ? 1 : 0}>
+      {[...lines.entries()].map(([index, { text, as }]) => (
+        <Paragraph key={index} tone={as && TONES[as]} marginTop={as === 'heading' ? 1 : 0}>
           {text || ' '}
         </Paragraph>
       ))}

@@ -1,4 +1,4 @@
-/** Draws past values as a strip of marks: higher is more, and a failed poll has a mark of its own. */
+/** Draws time series with block characters: one-line sparklines of poll latencies, and area charts of any height. */
 
 import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
@@ -8,15 +8,18 @@ import { SAMPLE_MS } from '../state/trends.ts';
 import type { CURVED } from './tree/columns.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
-const FLOOR_MS = 20;
+const MIN_SCALE_MS = 20;
 
 /** The last `columns` polls, oldest first, padded on the left so that the newest is always at the right edge. */
 export const sparkline = (history: readonly Sample[], columns: number, theme: Theme): string => {
-  const recent = history.slice(-Math.max(0, columns));
-  const top = Math.max(FLOOR_MS, ...recent.filter((sample) => sample.ok).map((sample) => sample.totalMs));
+  const recentPolls = history.slice(-Math.max(0, columns));
+  const top = Math.max(
+    MIN_SCALE_MS,
+    ...recentPolls.filter((sample) => sample.ok).map((sample) => sample.totalMs),
+  );
   const { spark, sparkFailure } = theme.symbols;
   const markOf = (ms: number): string => spark[Math.floor((ms / top) * (spark.length - 1))] ?? '';
-  const marks = recent.map(({ ok, totalMs }) => (ok ? markOf(totalMs) : sparkFailure));
+  const marks = recentPolls.map(({ ok, totalMs }) => (ok ? markOf(totalMs) : sparkFailure));
   return marks.join('').padStart(columns);
 };
 
@@ -28,8 +31,8 @@ export type Series = {
 };
 
 export const peakOf = (values: Series['values']): number | undefined => {
-  const known = values.filter((value) => value !== undefined);
-  return known.length === 0 ? undefined : Math.max(...known);
+  const knownValues = values.filter((value) => value !== undefined);
+  return knownValues.length === 0 ? undefined : Math.max(...knownValues);
 };
 
 const SAMPLES_PER_MINUTE = 60_000 / SAMPLE_MS;
@@ -50,35 +53,39 @@ const roundedUp = (value: number): number => {
   return power * ([1, 2, 5].find((factor) => factor * power >= value) ?? 10);
 };
 
+/** A scale ends at least this many times above the peak. */
+const HEADROOM = 1.2;
+const MEMORY_HEADROOM = 1.4;
+
 /** Scales a figure so that an idle service does not look busy, and a steady one does not seem to be at a limit. */
 export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[number]): Series => {
   const values = trend.map((figures) => figures[name]);
   const peak = peakOf(values) ?? 0;
-  const tops = {
-    memory: 2 ** Math.ceil(Math.log2(1.4 * peak)),
-    cpu: roundedUp(Math.max(2, 1.2 * peak)),
-    latency: roundedUp(Math.max(FLOOR_MS, 1.2 * peak)),
-    p95: roundedUp(Math.max(FLOOR_MS, 1.2 * peak)),
-    requests: roundedUp(Math.max(1, 1.2 * peak)),
+  const scaleTops = {
+    memory: 2 ** Math.ceil(Math.log2(MEMORY_HEADROOM * peak)),
+    cpu: roundedUp(Math.max(2, HEADROOM * peak)),
+    latency: roundedUp(Math.max(MIN_SCALE_MS, HEADROOM * peak)),
+    p95: roundedUp(Math.max(MIN_SCALE_MS, HEADROOM * peak)),
+    requests: roundedUp(Math.max(1, HEADROOM * peak)),
     errors: roundedUp(Math.max(0.1, peak)),
   };
-  return { values: onTimeAxis(values), top: tops[name] };
+  return { values: onTimeAxis(values), top: scaleTops[name] };
 };
 
 /** Draws a curve as lines of text. Each column shows the peak of its values, or the `axis` mark if it has none. */
 export const curve = ({ values, top }: Series, { columns, rows }: Size, theme: Theme, axis = ' '): string => {
   const { area } = theme.symbols;
   const startOf = (column: number): number => Math.floor((column * values.length) / columns);
-  const heights = Array.from({ length: columns }, (_, at) => {
-    const value = peakOf(values.slice(startOf(at), Math.max(startOf(at) + 1, startOf(at + 1))));
+  // `area` has the symbols from the lowest to a full cell, so each row adds `area.length` levels of height.
+  const heights = Array.from({ length: columns }, (_, column) => {
+    const value = peakOf(values.slice(startOf(column), Math.max(startOf(column) + 1, startOf(column + 1))));
     return value === undefined ? 0 : Math.max(1, Math.round((value / top) * rows * area.length));
   });
-  const line = (below: number): string =>
-    heights
-      .map(
-        (height) =>
-          area[Math.min(area.length, height - below * area.length) - 1] ?? (below === 0 ? axis : ' '),
-      )
-      .join('');
+  const symbolAt = (height: number, rowsBelow: number): string => {
+    const levelsInRow = Math.min(area.length, height - rowsBelow * area.length);
+    const emptySymbol = rowsBelow === 0 ? axis : ' ';
+    return area[levelsInRow - 1] ?? emptySymbol;
+  };
+  const line = (rowsBelow: number): string => heights.map((height) => symbolAt(height, rowsBelow)).join('');
   return Array.from({ length: rows }, (_, row) => line(rows - 1 - row)).join('\n');
 };

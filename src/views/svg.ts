@@ -1,6 +1,6 @@
 /** Draws a screen as an SVG: text stays text, colours stay colours. Pure. */
 
-const CELL = { width: 8.4, height: 18, font: 14 } as const;
+const CELL = { width: 8.4, height: 18, font: 14, baseline: 13 } as const;
 const MARGIN = 14;
 export const BACKGROUND = '#14161b';
 export const FOREGROUND = '#d6d8de';
@@ -24,15 +24,15 @@ export const escapeMarkup = (text: string): string =>
 
 /** `textLength` keeps the columns aligned, whatever font there is. */
 const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: number): string => {
-  const xOf = (of: number): string => (MARGIN + of * CELL.width).toFixed(1);
-  const lengthOf = (of: number): string => (of * CELL.width).toFixed(1);
+  const xOf = (cells: number): string => (MARGIN + cells * CELL.width).toFixed(1);
+  const lengthOf = (cells: number): string => (cells * CELL.width).toFixed(1);
   const background =
     back === undefined
       ? ''
       : `<rect x="${xOf(column)}" y="${y}" width="${lengthOf(columns)}" height="${CELL.height}" fill="${back}"/>`;
   const trimmed = text.trim();
   if (trimmed === '') return background;
-  const before = text.length - text.trimStart().length;
+  const leadingBlanks = text.length - text.trimStart().length;
   const blanks = text.length - trimmed.length;
   const style = [
     ...(fill === FOREGROUND ? [] : [` fill="${fill}"`]),
@@ -40,7 +40,7 @@ const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: n
     // Browsers do not pass this down from a group.
     ...(trimmed.includes('  ') ? [' xml:space="preserve"'] : []),
   ].join('');
-  return `${background}<text x="${xOf(column + before)}" y="${y + 13}" textLength="${lengthOf(columns - blanks)}"${style}>${escapeMarkup(trimmed)}</text>`;
+  return `${background}<text x="${xOf(column + leadingBlanks)}" y="${y + CELL.baseline}" textLength="${lengthOf(columns - blanks)}"${style}>${escapeMarkup(trimmed)}</text>`;
 };
 
 const lineSvg = (line: readonly Run[], row: number): string => {

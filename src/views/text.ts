@@ -69,7 +69,7 @@ export const wrapTo = (text: string, columns: number, rows: number): readonly st
   return rows <= 0 ? [] : [...lines.slice(0, rows - 1), clip(lines.slice(rows - 1).join(' '), columns)];
 };
 
-const PLAIN: Readonly<Record<string, string>> = {
+const ASCII_REPLACEMENTS: Readonly<Record<string, string>> = {
   '…': '~',
   '·': '.',
   '–': '-',
@@ -81,16 +81,16 @@ const PLAIN: Readonly<Record<string, string>> = {
 
 /** Replaces the console's own symbols with ASCII. Unless `isUtf8`, all other non-ASCII text is replaced, too. */
 export const asciiOnly = (text: string, isUtf8: boolean): string => {
-  const replaced = text.replace(/[…·–→▏─±]/gu, (mark) => PLAIN[mark] ?? mark);
+  const replaced = text.replace(/[…·–→▏─±]/gu, (mark) => ASCII_REPLACEMENTS[mark] ?? mark);
   if (isUtf8 || !/\P{ASCII}/u.test(replaced)) return replaced;
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
-  return [...segmenter.segment(replaced)].map(({ segment }) => plainOf(segment)).join('');
+  return [...segmenter.segment(replaced)].map(({ segment }) => toAsciiCharacter(segment)).join('');
 };
 
 let segmenter: Intl.Segmenter | undefined;
 
 /** A letter without its accent, or question marks of the same width. */
-const plainOf = (character: string): string => {
+const toAsciiCharacter = (character: string): string => {
   const letter = character.normalize('NFD').charAt(0);
   return letter <= '~' ? letter : '?'.repeat(width(character));
 };

@@ -37,7 +37,7 @@ export const isDead = ({ nodes }: Cluster, name: NodeName): boolean => {
 export const shownVerdict = ({ verdict, node }: InstanceState, cluster: Cluster): Verdict =>
   isDead(cluster, node) ? 'down' : verdict;
 
-const WORD_CHARS = 9;
+const STATUS_MAX_CHARS = 9;
 
 /**
  * Returns the mark and the short status for an instance in a cell of `columns` columns. The status is omitted for a
@@ -51,11 +51,13 @@ export const instanceCell = (
 ) => {
   const verdict = shownVerdict(instance, cluster);
   const omitsStatus = !isStandby(instance) && (instance.verdict === 'ok' || instance.verdict === 'blocked');
-  const word =
-    instance.word.length <= WORD_CHARS ? instance.word : `${instance.word.slice(0, WORD_CHARS - 1)}.`;
+  const shortStatus =
+    instance.word.length <= STATUS_MAX_CHARS
+      ? instance.word
+      : `${instance.word.slice(0, STATUS_MAX_CHARS - 1)}.`;
   // A standby must not look like one more copy that runs.
   const mark = isStandby(instance) ? symbols.dot : glyph(verdict);
-  return { verdict, mark, word: omitsStatus || width(word) + 2 > columns ? '' : word };
+  return { verdict, mark, word: omitsStatus || width(shortStatus) + 2 > columns ? '' : shortStatus };
 };
 
 export const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
@@ -68,13 +70,13 @@ export const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = 
   lost: 'down',
 };
 
-/** A node's ssh link as a short text and a verdict for its colour. If the link is up, names what it lacks. */
+/** A node's ssh connection as a short text and a verdict for its colour. If it is up, names a missing feature. */
 export const linkLabel = (
-  link: LinkState,
+  connection: LinkState,
   pushed?: PushedEvents,
   rights?: NodeRights,
 ): readonly [string, Verdict | 'plain'] => {
-  switch (link.state) {
+  switch (connection.state) {
     case 'none':
       return ['no ssh', 'unknown'];
     case 'connecting':
@@ -85,7 +87,7 @@ export const linkLabel = (
       if (pushed?.feeds.bus?.state === 'failed') return ['polled', 'unknown'];
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':
-      return [isSystemdSilent(link) ? 'no data' : 'ssh fails', 'degraded'];
+      return [isSystemdSilent(connection) ? 'no data' : 'ssh fails', 'degraded'];
   }
 };
 
@@ -114,13 +116,14 @@ const ROLLOUT_VERDICTS = { running: 'starting', gate: 'starting', paused: 'degra
 
 export const rolloutVerdict = (rollout: Rollout): Verdict => {
   const { state, steps } = rollout;
-  const single = singleActionOf(rollout);
-  if (single !== undefined) return actionVerdict(single);
+  const singleAction = singleActionOf(rollout);
+  if (singleAction !== undefined) return actionVerdict(singleAction);
   if (state === 'done' && steps.some(({ action }) => action?.outcome === 'unverified')) return 'unknown';
   if (state !== 'stopped') return ROLLOUT_VERDICTS[state];
-  const ended = steps.filter((step) => step.state === 'ended');
+  const endedSteps = steps.filter((step) => step.state === 'ended');
   // A rollout that was ended by hand, or refused before anything ran, has broken nothing.
-  const hasFailed = ended.length === steps.length || ended.some(({ action }) => !endedWell(action?.outcome));
+  const hasFailed =
+    endedSteps.length === steps.length || endedSteps.some(({ action }) => !endedWell(action?.outcome));
   return hasFailed ? 'down' : 'unknown';
 };
 

@@ -7,6 +7,11 @@ import { type Rotation, rotate, syncDirectory } from './rotate.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDWR } = constants;
 
+const GROUP_WRITABLE = 0o020;
+const WORLD_WRITABLE = 0o002;
+const STICKY_BIT = 0o1000;
+const NEWLINE = 0x0a;
+
 /** How often to start again because the file was rotated or deleted while it was being written. */
 const MAX_ATTEMPTS = 20;
 
@@ -28,11 +33,11 @@ export type AuditLocation = Rotation & {
 
 /** Refuses a file that other users can change or replace: such a record proves nothing. */
 const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: Stats): Promise<void> => {
-  if ((mode & 0o002) !== 0) {
+  if ((mode & WORLD_WRITABLE) !== 0) {
     throw new UnsafeLocation('every user can write to it', `chmod o-w ${file}, or set audit.file to another`);
   }
   // A foreign owner is accepted when the file is group-writable: then it is shared on purpose.
-  if (uid !== 0 && !owners.includes(uid) && (mode & 0o020) === 0) {
+  if (uid !== 0 && !owners.includes(uid) && (mode & GROUP_WRITABLE) === 0) {
     throw new UnsafeLocation(
       `it belongs to another user (uid ${uid})`,
       'set audit.file to your own file, or ask its owner to share it with a group: chmod g+w',
@@ -40,13 +45,13 @@ const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: 
   }
   const directory = dirname(file);
   const { mode: directoryMode, uid: directoryOwner } = await stat(directory);
-  if (directoryOwner !== 0 && !owners.includes(directoryOwner) && (mode & 0o020) === 0) {
+  if (directoryOwner !== 0 && !owners.includes(directoryOwner) && (mode & GROUP_WRITABLE) === 0) {
     throw new UnsafeLocation(
       `another user (uid ${directoryOwner}) owns its directory and can replace it`,
       'set audit.file to a file in a directory of your own',
     );
   }
-  if ((directoryMode & 0o002) !== 0 && (directoryMode & 0o1000) === 0) {
+  if ((directoryMode & WORLD_WRITABLE) !== 0 && (directoryMode & STICKY_BIT) === 0) {
     throw new UnsafeLocation(
       'every user can replace it: its directory is writable for all',
       `chmod o-w ${directory}, or set audit.file to a file elsewhere`,
@@ -58,10 +63,10 @@ const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: 
 const endsMidLine = async (handle: FileHandle, size: number): Promise<boolean> => {
   if (size === 0) return false;
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
-  return bytesRead === 1 && buffer[0] !== 0x0a;
+  return bytesRead === 1 && buffer[0] !== NEWLINE;
 };
 
-const writeWhole = async (handle: FileHandle, size: number, line: string): Promise<void> => {
+const writeAndSync = async (handle: FileHandle, size: number, line: string): Promise<void> => {
   const bytes = Buffer.from((await endsMidLine(handle, size)) ? `\n${line}` : line);
   // One write call per record, so that lines from several consoles never mix.
   const { bytesWritten } = await handle.write(bytes);
@@ -94,7 +99,7 @@ export const appendLine = async (location: AuditLocation, line: string): Promise
           rotationError = error;
         }
       }
-      await writeWhole(handle, size, line);
+      await writeAndSync(handle, size, line);
       if (size === 0) await syncDirectory(dirname(file));
       // If the file was rotated meanwhile, the record still exists. If it was deleted, the record must be written
       // again.

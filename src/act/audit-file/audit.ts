@@ -18,10 +18,10 @@ import { withLock } from './lock.ts';
 import { lockOf, type Rotation } from './rotate.ts';
 
 const SYSLOG_BYTES = 1024;
-const LOGGER_MS = 3000;
+const LOGGER_TIMEOUT_MS = 3000;
 
 /** Cuts the text to `SYSLOG_BYTES` of UTF-8 without splitting a character. */
-const cutBytes = (text: string): string => {
+const truncateForSyslog = (text: string): string => {
   const bytes = Buffer.from(text);
   if (bytes.length <= SYSLOG_BYTES) return text;
   return `${bytes
@@ -33,13 +33,18 @@ const cutBytes = (text: string): string => {
 /** Copies a record to the system log. Resolves with the reason if that failed, else with undefined. Never rejects. */
 const sendToSyslog = (text: string): Promise<string | undefined> =>
   new Promise((resolve) => {
-    const args = ['-t', 'plasmatop', '-p', 'authpriv.notice', '--', cutBytes(text)];
-    execFile('logger', args, { timeout: LOGGER_MS, killSignal: 'SIGKILL' }, (error, _stdout, stderr) => {
-      if (error === null) resolve(undefined);
-      else if (error.code === 'ENOENT') resolve('there is no logger on this machine');
-      else if (error.killed === true) resolve('logger does not answer');
-      else resolve(sanitiseLine(stderr === '' ? `logger ended with ${error.code}` : stderr, 120));
-    }).stdin?.end();
+    const args = ['-t', 'plasmatop', '-p', 'authpriv.notice', '--', truncateForSyslog(text)];
+    execFile(
+      'logger',
+      args,
+      { timeout: LOGGER_TIMEOUT_MS, killSignal: 'SIGKILL' },
+      (error, _stdout, stderr) => {
+        if (error === null) resolve(undefined);
+        else if (error.code === 'ENOENT') resolve('there is no logger on this machine');
+        else if (error.killed === true) resolve('logger does not answer');
+        else resolve(sanitiseLine(stderr === '' ? `logger ended with ${error.code}` : stderr, 120));
+      },
+    ).stdin?.end();
   });
 
 export type AuditResult =
@@ -74,11 +79,11 @@ const writeFailure = (file: string, error: unknown): AuditResult => ({
   remedy: remedyOf(error),
 });
 
-const sanitised = (value: unknown): unknown => {
+const sanitiseDeep = (value: unknown): unknown => {
   if (typeof value === 'string') return sanitiseLine(value, 1000);
-  if (Array.isArray(value)) return value.map(sanitised);
+  if (Array.isArray(value)) return value.map(sanitiseDeep);
   if (typeof value === 'object' && value !== null) {
-    return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, sanitised(entry)]));
+    return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, sanitiseDeep(entry)]));
   }
   return value;
 };
@@ -87,9 +92,9 @@ const VERSION = 1;
 
 /** Formats a record as one JSON line, with control characters removed from its texts. */
 export const auditLine = (record: AuditRecord, user: Operator, { host, pid, start }: Writer): string =>
-  `${JSON.stringify(sanitised({ v: VERSION, ...record, user, host, pid, pidStart: start }))}\n`;
+  `${JSON.stringify(sanitiseDeep({ v: VERSION, ...record, user, host, pid, pidStart: start }))}\n`;
 
-const quoted = (text: string): string => (/^[\w@.:/-]+$/u.test(text) ? text : JSON.stringify(text));
+const quoteIfNeeded = (text: string): string => (/^[\w@.:/-]+$/u.test(text) ? text : JSON.stringify(text));
 
 /** Formats a record for the system log, most important fields first because the end may be cut off. */
 const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string => {
@@ -109,7 +114,7 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
     ],
   ];
   const fields = pairs.flatMap(([key, value]) =>
-    value === undefined ? [] : `${key}=${quoted(sanitiseLine(value, 1000))}`,
+    value === undefined ? [] : `${key}=${quoteIfNeeded(sanitiseLine(value, 1000))}`,
   );
   return [record.phase, record.verb, record.target, ...fields].join(' ');
 };
@@ -122,7 +127,7 @@ export const thisProcess = (): Writer => ({
 
 /** The user who runs this process, with the sudo caller and the SSH connection if there are any. */
 export const currentOperator = (env: Readonly<Record<string, string | undefined>>): Operator => {
-  const account = (): string => {
+  const accountName = (): string => {
     try {
       return userInfo().username;
     } catch {
@@ -131,7 +136,7 @@ export const currentOperator = (env: Readonly<Record<string, string | undefined>
     }
   };
   return {
-    name: account(),
+    name: accountName(),
     ...(env.SUDO_USER ? { sudoUser: env.SUDO_USER } : {}),
     ...(env.SSH_CONNECTION ? { sshConnection: env.SSH_CONNECTION } : {}),
   };
@@ -179,10 +184,10 @@ export const openAudit = (
       });
   };
 
-  const append = async (record: AuditRecord, where: AuditLocation = location): Promise<AuditResult> => {
+  const append = async (record: AuditRecord, destination: AuditLocation = location): Promise<AuditResult> => {
     try {
-      const identified = { ...record, ...(inventory && identityIn(inventory, record)) };
-      const rotationError = await appendLine(where, auditLine(identified, user, writer));
+      const recordWithIds = { ...record, ...(inventory && identityIn(inventory, record)) };
+      const rotationError = await appendLine(destination, auditLine(recordWithIds, user, writer));
       if (rotationError !== undefined) onTrouble(`the audit was not rotated: ${reasonOf(rotationError)}`);
     } catch (error) {
       return writeFailure(location.file, error);
@@ -211,9 +216,9 @@ export const openAudit = (
       enqueue(async (): Promise<AuditResult | 'done-already' | 'busy'> => {
         try {
           // Rotation needs the lock that is already held here, so it is switched off.
-          const unrotated = { ...location, maxSize: Number.POSITIVE_INFINITY };
+          const withoutRotation = { ...location, maxSize: Number.POSITIVE_INFINITY };
           return await withLock(lockOf(location.file), location.clock, LOCK_WAIT_MS, async () =>
-            (await isStillDue()) ? append(record, unrotated) : 'done-already',
+            (await isStillDue()) ? append(record, withoutRotation) : 'done-already',
           );
         } catch (error) {
           return writeFailure(location.file, error);

@@ -10,18 +10,18 @@ import { isRunning, processStart } from '../../lib/process-alive.ts';
  * Whether a process on another machine still runs cannot be checked, so its lock expires after this time. A lock is
  * normally held far more briefly.
  */
-const OTHER_HOST_MS = 60_000;
+const OTHER_HOST_EXPIRY_MS = 60_000;
 const RETRY_MS = 20;
 
 /** Whether the process that holds the lock has died. False if there is no such lock. */
 const hasDeadHolder = async (path: string, clock: Clock): Promise<boolean> => {
-  const [found, text] = await Promise.all([
+  const [stats, text] = await Promise.all([
     stat(path).catch(() => undefined),
     readFile(path, 'utf8').catch(() => ''),
   ]);
-  if (found === undefined) return false;
+  if (stats === undefined) return false;
   const [, pid = '', start = '', host = ''] = /^(\d{1,10}) (\d*) (\S+)\n$/u.exec(text) ?? [];
-  if (host !== hostname()) return clock.now() - found.mtimeMs > OTHER_HOST_MS;
+  if (host !== hostname()) return clock.now() - stats.mtimeMs > OTHER_HOST_EXPIRY_MS;
   return !isRunning(Number(pid), start === '' ? undefined : start);
 };
 
@@ -33,18 +33,18 @@ const holderLine = (): string => `${process.pid} ${processStart(process.pid) ?? 
  * Removes the lock of a dead process. One process at a time may do so: between the check and the removal, another one
  * could remove the dead lock and a third take a new one.
  */
-const removeDead = async (path: string, clock: Clock): Promise<void> => {
-  const claim = `${path}.removal`;
+const removeStaleLock = async (path: string, clock: Clock): Promise<void> => {
+  const removalLock = `${path}.removal`;
   try {
-    await writeFile(claim, holderLine(), { flag: 'wx' });
+    await writeFile(removalLock, holderLine(), { flag: 'wx' });
   } catch {
-    if (await hasDeadHolder(claim, clock)) await unlink(claim);
+    if (await hasDeadHolder(removalLock, clock)) await unlink(removalLock);
     return;
   }
   try {
     if (await hasDeadHolder(path, clock)) await unlink(path);
   } finally {
-    await unlink(claim);
+    await unlink(removalLock);
   }
 };
 
@@ -63,18 +63,18 @@ const removeLeftovers = async (path: string): Promise<void> => {
 const tryLock = async (path: string, clock: Clock): Promise<number | undefined> => {
   attemptCount += 1;
   // Written under another name and then linked, so that a lock file always names its holder.
-  const temporary = `${path}.${process.pid}-${attemptCount}`;
-  await writeFile(temporary, holderLine(), { flag: 'wx' });
+  const temporaryPath = `${path}.${process.pid}-${attemptCount}`;
+  await writeFile(temporaryPath, holderLine(), { flag: 'wx' });
   try {
-    const { ino } = await stat(temporary);
-    await link(temporary, path);
+    const { ino } = await stat(temporaryPath);
+    await link(temporaryPath, path);
     return ino;
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw error;
   } finally {
-    await unlink(temporary).catch(() => {});
+    await unlink(temporaryPath).catch(() => {});
   }
-  if (await hasDeadHolder(path, clock)) await removeDead(path, clock).catch(() => {});
+  if (await hasDeadHolder(path, clock)) await removeStaleLock(path, clock).catch(() => {});
   return undefined;
 };
 
@@ -89,17 +89,17 @@ export const withLock = async <T>(
   work: () => Promise<T>,
 ): Promise<T | 'busy'> => {
   const untilMs = clock.monotonic() + waitMs;
-  let ownInode = await tryLock(path, clock);
-  while (ownInode === undefined && clock.monotonic() < untilMs) {
+  let lockInode = await tryLock(path, clock);
+  while (lockInode === undefined && clock.monotonic() < untilMs) {
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-    ownInode = await tryLock(path, clock);
+    lockInode = await tryLock(path, clock);
   }
-  if (ownInode === undefined) return 'busy';
+  if (lockInode === undefined) return 'busy';
   try {
     await removeLeftovers(path);
     return await work();
   } finally {
-    const now = await stat(path).catch(() => undefined);
-    if (now?.ino === ownInode) await unlink(path).catch(() => {});
+    const stats = await stat(path).catch(() => undefined);
+    if (stats?.ino === lockInode) await unlink(path).catch(() => {});
   }
 };

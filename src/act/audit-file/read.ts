@@ -5,12 +5,12 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { type AuditRead, readAudit } from '../audit/read.ts';
 
-const unpack = promisify(gunzip);
+const decompress = promisify(gunzip);
 
 /** Limit for the unpacked size of a compressed file. */
 const MAX_BYTES = 1024 ** 3;
 /** How often to list the files again because a rotation came between listing and reading them. */
-const TRIES = 5;
+const MAX_ATTEMPTS = 5;
 
 /**
  * Suffix of a rotated file: `.1` from plasmatop; `-20261123`, `-2026112309`, `-20261123-1795427400` and the like from
@@ -18,44 +18,44 @@ const TRIES = 5;
  */
 const ROTATION_SUFFIX = /^(?:\.\d{1,6}|[.-]\d{4}-?\d\d-?\d\d(?:-?\d{1,10})?)$/u;
 
-/** Whether `other` is a rotated file of `name`. The suffix comes last or, with logrotate, before the extension. */
-const isRotatedFile = (other: string, name: string): boolean => {
-  const plain = other.replace(/\.gz$/u, '');
-  if (plain.startsWith(name)) return ROTATION_SUFFIX.test(plain.slice(name.length));
+/** Whether `candidate` is a rotated file of `name`. The suffix comes last or, with logrotate, before the extension. */
+const isRotatedFile = (candidate: string, name: string): boolean => {
+  const uncompressedName = candidate.replace(/\.gz$/u, '');
+  if (uncompressedName.startsWith(name)) return ROTATION_SUFFIX.test(uncompressedName.slice(name.length));
   const extension = extname(name);
   const stem = basename(name, extension);
   return (
     extension !== '' &&
-    plain.startsWith(stem) &&
-    plain.endsWith(extension) &&
-    ROTATION_SUFFIX.test(plain.slice(stem.length, -extension.length))
+    uncompressedName.startsWith(stem) &&
+    uncompressedName.endsWith(extension) &&
+    ROTATION_SUFFIX.test(uncompressedName.slice(stem.length, -extension.length))
   );
 };
 
 type AuditFile = { readonly path: string; readonly ino: number; readonly mtimeMs: number };
 
 /** Lists the audit file first, and then the rotated ones. */
-const filesOf = async (file: string): Promise<readonly AuditFile[]> => {
+const listAuditFiles = async (file: string): Promise<readonly AuditFile[]> => {
   const [directory, name] = [dirname(file), basename(file)];
   const names = await readdir(directory).catch(() => []);
-  const rotated = names.filter((other) => isRotatedFile(other, name));
-  const found: AuditFile[] = [];
-  for (const path of [file, ...rotated.map((one) => join(directory, one))]) {
+  const rotatedNames = names.filter((candidate) => isRotatedFile(candidate, name));
+  const files: AuditFile[] = [];
+  for (const path of [file, ...rotatedNames.map((one) => join(directory, one))]) {
     const stats = await stat(path).catch(() => undefined);
-    if (stats === undefined || found.some((one) => one.ino === stats.ino)) continue;
-    found.push({ path, ino: stats.ino, mtimeMs: stats.mtimeMs });
+    if (stats === undefined || files.some((one) => one.ino === stats.ino)) continue;
+    files.push({ path, ino: stats.ino, mtimeMs: stats.mtimeMs });
   }
-  return found;
+  return files;
 };
 
 /** Resolves with the file's text; undefined if a rotation has put another file at its path since it was listed. */
-const readWhole = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Promise<string | undefined> => {
+const readIfUnmoved = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Promise<string | undefined> => {
   const handle = await open(path, 'r');
   try {
     if ((await handle.stat()).ino !== ino) return undefined;
     const bytes = await handle.readFile();
-    const plain = path.endsWith('.gz') ? await unpack(bytes, { maxOutputLength: MAX_BYTES }) : bytes;
-    return plain.toString('utf8');
+    const content = path.endsWith('.gz') ? await decompress(bytes, { maxOutputLength: MAX_BYTES }) : bytes;
+    return content.toString('utf8');
   } finally {
     await handle.close();
   }
@@ -71,12 +71,12 @@ const linesInOrder = (contents: readonly string[]): readonly string[] =>
 /** Reads all audit files. Throws file system errors: ENOENT when there is no audit. */
 export const readWholeAudit = async (file: string): Promise<AuditRead> => {
   const contents = new Map<number, string>();
-  for (let tries = 0; tries < TRIES; tries += 1) {
-    const found = (await filesOf(file)).filter(({ ino }) => tries === 0 || !contents.has(ino));
-    if (found.length === 0) break;
-    for (const one of found) {
-      const text = await readWhole(one);
-      if (text !== undefined) contents.set(one.ino, text);
+  for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
+    const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => tries === 0 || !contents.has(ino));
+    if (unreadFiles.length === 0) break;
+    for (const auditFile of unreadFiles) {
+      const text = await readIfUnmoved(auditFile);
+      if (text !== undefined) contents.set(auditFile.ino, text);
     }
   }
   // Throws the error that explains why nothing could be read.
@@ -85,14 +85,14 @@ export const readWholeAudit = async (file: string): Promise<AuditRead> => {
 };
 
 const RECENT_BYTES = 1024 ** 2;
-const SINCE_BYTES = 32 * RECENT_BYTES;
+const DEFAULT_MAX_BYTES = 32 * RECENT_BYTES;
 /** The console skips compressed files above this size to save memory; `plasmatop audit` reads them. */
 const RECENT_UNPACKED_BYTES = 64 * 1024 ** 2;
 
 /** Drops the first line if the bytes start in the middle of it. */
-const tailOf = (bytes: Buffer, isWhole: boolean): string => {
+const tailOf = (bytes: Buffer, isCompleteFile: boolean): string => {
   const text = bytes.toString('utf8');
-  return isWhole ? text : text.slice(text.indexOf('\n') + 1);
+  return isCompleteFile ? text : text.slice(text.indexOf('\n') + 1);
 };
 
 const readTail = async (path: string, bytes: number): Promise<string> => {
@@ -101,12 +101,12 @@ const readTail = async (path: string, bytes: number): Promise<string> => {
     const { size } = await handle.stat();
     if (path.endsWith('.gz')) {
       if (size > RECENT_UNPACKED_BYTES) return '';
-      const plain = await unpack(await handle.readFile(), { maxOutputLength: RECENT_UNPACKED_BYTES });
-      return tailOf(plain.subarray(-bytes), plain.length <= bytes);
+      const content = await decompress(await handle.readFile(), { maxOutputLength: RECENT_UNPACKED_BYTES });
+      return tailOf(content.subarray(-bytes), content.length <= bytes);
     }
-    const from = Math.max(0, size - bytes);
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - from), 0, size - from, from);
-    return tailOf(buffer.subarray(0, bytesRead), from === 0);
+    const offset = Math.max(0, size - bytes);
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - offset), 0, size - offset, offset);
+    return tailOf(buffer.subarray(0, bytesRead), offset === 0);
   } finally {
     await handle.close();
   }
@@ -119,31 +119,31 @@ const readTail = async (path: string, bytes: number): Promise<string> => {
 export const readAuditSince = async (
   file: string,
   sinceMs: number,
-  maxBytes = SINCE_BYTES,
+  maxBytes = DEFAULT_MAX_BYTES,
 ): Promise<AuditRead & { readonly problem?: string }> => {
   // Rotation keeps a file's modification time, which is the time of its last record.
-  const rotated = (await filesOf(file))
+  const rotatedFiles = (await listAuditFiles(file))
     .filter(({ path, mtimeMs }) => path !== file && mtimeMs >= sinceMs)
     .toSorted((one, other) => other.mtimeMs - one.mtimeMs);
-  const texts: string[][] = [];
+  const linesByFile: string[][] = [];
   let remainingBytes = maxBytes;
   let problem: string | undefined;
   const isOld = (line: string): boolean => Date.parse(/"ts":"([^"]*)"/u.exec(line)?.[1] ?? '') < sinceMs;
-  for (const path of [file, ...rotated.map((one) => one.path)]) {
+  for (const path of [file, ...rotatedFiles.map((one) => one.path)]) {
     const text = await readTail(path, remainingBytes).catch(({ code }: NodeJS.ErrnoException) => {
       if (code !== 'ENOENT' && code !== 'ENOTDIR') problem = `${path} cannot be read (${code})`;
       return '';
     });
     const lines = text.split('\n');
-    const recent = lines.filter((line) => !isOld(line));
-    texts.unshift(recent);
+    const recentLines = lines.filter((line) => !isOld(line));
+    linesByFile.unshift(recentLines);
     remainingBytes -= Buffer.byteLength(text);
-    if (recent.length < lines.length) break;
+    if (recentLines.length < lines.length) break;
     // A tail lacks its first line, so `remainingBytes` never quite reaches 0.
     if (remainingBytes < maxBytes / 32)
-      return { ...readAudit(texts.flat()), problem: 'the audit is too long' };
+      return { ...readAudit(linesByFile.flat()), problem: 'the audit is too long' };
   }
-  return { ...readAudit(texts.flat()), problem };
+  return { ...readAudit(linesByFile.flat()), problem };
 };
 
 /** Reads the newest records, 1 MiB at most. Never rejects. */

@@ -30,9 +30,12 @@ export const syncDirectory = async (directory: string): Promise<void> => {
 /** The first unused number. If an interrupted rotation left one file under two numbers, the lower one is freed. */
 const freeNumber = async (file: string): Promise<number> => {
   for (let number = 1; ; number += 1) {
-    const [one, next] = await Promise.all([inodeOf(`${file}.${number}`), inodeOf(`${file}.${number + 1}`)]);
-    if (one === undefined) return number;
-    if (one === next) {
+    const [inode, nextInode] = await Promise.all([
+      inodeOf(`${file}.${number}`),
+      inodeOf(`${file}.${number + 1}`),
+    ]);
+    if (inode === undefined) return number;
+    if (inode === nextInode) {
       await unlink(`${file}.${number}`);
       return number;
     }
@@ -40,47 +43,49 @@ const freeNumber = async (file: string): Promise<number> => {
 };
 
 /** The numbers of the rotated files, smallest first. */
-const keptNumbers = async (file: string): Promise<readonly number[]> => {
+const rotatedNumbers = async (file: string): Promise<readonly number[]> => {
   const prefix = `${basename(file)}.`;
   const names = await readdir(dirname(file)).catch(() => []);
   return names
     .filter((name) => name.startsWith(prefix))
     .map((name) => name.slice(prefix.length))
-    .filter((rest) => /^[1-9]\d{0,5}$/u.test(rest))
+    .filter((suffix) => /^[1-9]\d{0,5}$/u.test(suffix))
     .map(Number)
     .toSorted((one, other) => one - other);
 };
 
 /** Puts an empty file with the same owner, group and mode in place of the full one. */
-const replace = async (file: string): Promise<void> => {
-  const fresh = `${file}.new`;
-  const old = await stat(file);
-  await unlink(fresh).catch(() => {});
+const replaceWithEmpty = async (file: string): Promise<void> => {
+  const newPath = `${file}.new`;
+  const oldStats = await stat(file);
+  await unlink(newPath).catch(() => {});
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
-  const handle = await open(fresh, O_CREAT | O_EXCL | O_WRONLY, 0o600);
+  const handle = await open(newPath, O_CREAT | O_EXCL | O_WRONLY, 0o600);
   await handle.close();
-  const own = await stat(fresh);
-  if (own.uid !== old.uid || own.gid !== old.gid) {
+  const newStats = await stat(newPath);
+  if (newStats.uid !== oldStats.uid || newStats.gid !== oldStats.gid) {
     // Only root may change the owner. Without that right, keeping the group lets its other members go on writing.
-    await chown(fresh, old.uid, old.gid).catch(() => chown(fresh, own.uid, old.gid).catch(() => {}));
+    await chown(newPath, oldStats.uid, oldStats.gid).catch(() =>
+      chown(newPath, newStats.uid, oldStats.gid).catch(() => {}),
+    );
   }
-  const widened = await open(fresh, O_WRONLY);
-  await widened.chmod(old.mode & 0o777);
-  await widened.close();
-  await rename(fresh, file);
+  const chmodHandle = await open(newPath, O_WRONLY);
+  await chmodHandle.chmod(oldStats.mode & 0o777);
+  await chmodHandle.close();
+  await rename(newPath, file);
 };
 
-const shift = async (file: string, keep: number): Promise<void> => {
-  const free = await freeNumber(file);
+const shiftFiles = async (file: string, keep: number): Promise<void> => {
+  const firstFree = await freeNumber(file);
   if ((await inodeOf(file)) !== (await inodeOf(`${file}.1`))) {
-    for (let number = free; number > 1; number -= 1) {
+    for (let number = firstFree; number > 1; number -= 1) {
       await link(`${file}.${number - 1}`, `${file}.${number}`);
       await unlink(`${file}.${number - 1}`);
     }
     await link(file, `${file}.1`);
   }
-  await replace(file);
-  for (const number of await keptNumbers(file)) {
+  await replaceWithEmpty(file);
+  for (const number of await rotatedNumbers(file)) {
     if (number > keep) await unlink(`${file}.${number}`).catch(() => {});
   }
   await syncDirectory(dirname(file));
@@ -94,7 +99,7 @@ export const rotate = (
   clock: Clock,
 ): Promise<'rotated' | 'busy'> =>
   withLock(lockOf(file), clock, LOCK_WAIT_MS, async () => {
-    if ((await inodeOf(file)) === ino) await shift(file, keep);
+    if ((await inodeOf(file)) === ino) await shiftFiles(file, keep);
     return 'rotated' as const;
   });
 

@@ -38,13 +38,16 @@ export const failedAttemptsIn = (
   });
 };
 
-/** Returns one observation for each node with attempts, and for each of the `known` nodes, which had some before. */
+/**
+ * Returns one observation for each node with attempts, and for each of the `previousNodes` nodes, which had some
+ * before.
+ */
 export const failedAttemptObservations = (
   attempts: readonly FailedAttempt[],
-  known: Iterable<NodeName> = [],
+  previousNodes: Iterable<NodeName> = [],
 ): readonly AnswerObservation<'failedAttempts'>[] => {
   const byNode = Map.groupBy(attempts, ({ target }) => target.node);
-  return [...new Set([...byNode.keys(), ...known])].map((node) => ({
+  return [...new Set([...byNode.keys(), ...previousNodes])].map((node) => ({
     kind: 'failedAttempts',
     node,
     answer: byNode.get(node) ?? [],

@@ -1,6 +1,6 @@
 /**
- * Finds in the audit log a rollout (one verb over several targets) that was interrupted because its console ended, so that
- * the next console can offer to continue with the remaining targets. Pure.
+ * Finds in the audit log a rollout (one verb over several targets) that was interrupted because its console ended, so
+ * that the next console can offer to continue with the remaining targets. Pure.
  */
 
 import { verbPhrase } from '../../model/actions/action-name.ts';
@@ -24,8 +24,8 @@ export type InterruptedRollout = {
 const MAX_AGE_MS = 24 * 3_600_000;
 
 /**
- * Whether the target needs no continuation: its step or a later action has worked, or an unfinished later rollout has
- * it.
+ * Whether the target needs no continuation: its step or a later action has succeeded, or it belongs to a later rollout
+ * that is unfinished.
  */
 const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
   entries.some(
@@ -39,23 +39,26 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
   );
 
 /**
- * Returns the newest rollout that was interrupted; undefined if there is none. `entries` are oldest first. `isGone` tells
- * whether the process that wrote a record has ended. A rollout that failed, or that the operator ended, has reported
- * its result and does not count.
+ * Returns the newest rollout that was interrupted; undefined if there is none. `entries` are oldest first. `hasExited`
+ * tells whether the process that wrote a record has ended. A rollout that failed, or that the operator ended, has
+ * reported its result and does not count.
  */
 export const interruptedRollout = (
   entries: readonly AuditEntry[],
   inventory: Inventory,
   nowMs: number,
-  isGone: (writer: Writer) => boolean,
+  hasExited: (writer: Writer) => boolean,
 ): InterruptedRollout | undefined => {
-  const recent = entries.filter((entry) => isOfCluster(entry, inventory) && nowMs - entry.atMs < MAX_AGE_MS);
-  for (const entry of recent.toReversed()) {
+  const recentEntries = entries.filter(
+    (entry) => isOfCluster(entry, inventory) && nowMs - entry.atMs < MAX_AGE_MS,
+  );
+  for (const entry of recentEntries.toReversed()) {
     const { id, verb, target: name, targets, batch = 1, writer, end } = entry;
-    // A user-defined command comes from the configuration alone, never from the audit.
+    // A custom command comes from the configuration alone, never from the audit.
     if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
-    if (!(end?.left ?? (writer !== undefined && isGone(writer)))) continue;
-    const left = targets.filter((target) => !isSettled(entry, target, recent));
+    const wasInterrupted = end?.left ?? (writer !== undefined && hasExited(writer));
+    if (!wasInterrupted) continue;
+    const left = targets.filter((target) => !isSettled(entry, target, recentEntries));
     // A node may have been removed, or be left out of this console.
     const areNodesKnown = left.every((target) =>
       inventory.nodes.some((node) => node.name === nodeOfTarget(target)),
@@ -65,20 +68,20 @@ export const interruptedRollout = (
   return undefined;
 };
 
-const NAMED_MAX = 3;
+const MAX_LISTED_NAMES = 3;
 
 /** Returns the service of all remaining targets; undefined if they belong to several services, or are whole nodes. */
 export const serviceLeft = ({ left }: InterruptedRollout): string | undefined => {
-  const [name, ...others] = new Set(
+  const [name, ...otherNames] = new Set(
     left.map((target) => (target.includes('@') ? partsOf(target).name : undefined)),
   );
-  return others.length === 0 ? name : undefined;
+  return otherNames.length === 0 ? name : undefined;
 };
 
 /** "node02 and node03 left". */
 export const leftText = (rollout: InterruptedRollout): string => {
   const names = serviceLeft(rollout) === undefined ? rollout.left : rollout.left.map(nodeOfTarget);
-  return `${shortList(names, NAMED_MAX)} left`;
+  return `${shortList(names, MAX_LISTED_NAMES)} left`;
 };
 
 /** "restart chainfire on 3 nodes was interrupted". */

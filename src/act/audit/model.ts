@@ -39,7 +39,7 @@ export const recordHeader = (id: string, cluster: string, nowMs: number, reason?
 
 type ActionCommon = RecordCommon & {
   readonly verb: Verb;
-  /** The name of the user-defined command that the verb `run` runs. */
+  /** The name of the custom command that the verb `run` runs. */
   readonly own?: string;
   /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
   readonly target: string;
@@ -150,7 +150,7 @@ export type Writer = { readonly host: string; readonly pid: number; readonly sta
 export const isSameWriter = (one: Writer | undefined, other: Writer): boolean =>
   one?.host === other.host && one.pid === other.pid && one.start === other.start;
 
-/** The recorded end of an action. `left` is explained in `AuditRecord`. */
+/** The recorded end of an action. */
 export type AuditEnd = {
   readonly atMs: number;
   readonly outcome: string;
@@ -158,6 +158,7 @@ export type AuditEnd = {
   readonly exitCode?: number;
   readonly durationMs?: number;
   readonly runs: ReadonlyMap<UnitName, string>;
+  /** The console closed before the action ended. The audit log calls this field `left`. */
   readonly left: boolean;
 };
 
@@ -182,10 +183,10 @@ export const recordedTarget = (
     : { kind: 'instance', service: name, node };
 };
 
-type Targeted = { readonly node?: NodeName; readonly targets?: readonly string[] };
+type RecordTargets = { readonly node?: NodeName; readonly targets?: readonly string[] };
 
 /** Returns the identity that a record about this node, or these targets, has in the given inventory. */
-export const identityIn = (inventory: Inventory, { node, targets }: Targeted): RecordIdentity => ({
+export const identityIn = (inventory: Inventory, { node, targets }: RecordTargets): RecordIdentity => ({
   clusterId: inventory.id,
   isNamed: inventory.isNamed,
   nodeId: nodeByName(inventory, node || nodeOfTarget(targets?.[0] ?? ''))?.id,
@@ -251,11 +252,11 @@ export type AuditEntry = RecordIdentity & {
 export const lacksResult = ({ end }: AuditEntry): boolean =>
   end === undefined || end.outcome === 'unknown' || end.left;
 
-type Recorded = Pick<AuditEntry, 'target' | 'node' | 'units' | 'takesAlong'> &
+type RecordedAction = Pick<AuditEntry, 'target' | 'node' | 'units' | 'takesAlong'> &
   Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;
 
 /** Restores a plan, as far as it was recorded, from the audit or from a note on a node. */
-export const recordedPlan = (recorded: Recorded, verb: Verb, topology: Topology): Plan => {
+export const recordedPlan = (recorded: RecordedAction, verb: Verb, topology: Topology): Plan => {
   const { units, takesAlong, commands = [], commandLines = [], starts = [], expectedMs = 0 } = recorded;
   return {
     verb,

@@ -13,81 +13,88 @@ type Fields = Readonly<Record<string, unknown>>;
 const MAX_CHARS = 1000;
 const MAX_ITEMS = 1000;
 
-const text = (value: unknown): string => (typeof value === 'string' ? sanitiseLine(value, MAX_CHARS) : '');
-const number = (value: unknown): number | undefined =>
+const asText = (value: unknown): string => (typeof value === 'string' ? sanitiseLine(value, MAX_CHARS) : '');
+const asNumber = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) ? value : undefined;
-const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value.slice(0, MAX_ITEMS) : []);
-const texts = (value: unknown): readonly string[] => items(value).map(text);
-const textMap = (value: unknown): ReadonlyMap<string, string> =>
+const asList = (value: unknown): readonly unknown[] =>
+  Array.isArray(value) ? value.slice(0, MAX_ITEMS) : [];
+const asTextList = (value: unknown): readonly string[] => asList(value).map(asText);
+const asTextMap = (value: unknown): ReadonlyMap<string, string> =>
   new Map(
     Object.entries(isJsonObject(value) ? value : {})
       .slice(0, MAX_ITEMS)
-      .map(([key, one]) => [text(key), text(one)]),
+      .map(([key, entry]) => [asText(key), asText(entry)]),
   );
 
 const operatorOf = (value: unknown): Operator => {
   const { name, sudoUser, sshConnection } = isJsonObject(value) ? value : {};
   return {
-    name: text(name) || '?',
-    ...(sudoUser === undefined ? {} : { sudoUser: text(sudoUser) }),
-    ...(sshConnection === undefined ? {} : { sshConnection: text(sshConnection) }),
+    name: asText(name) || '?',
+    ...(sudoUser === undefined ? {} : { sudoUser: asText(sudoUser) }),
+    ...(sshConnection === undefined ? {} : { sshConnection: asText(sshConnection) }),
   };
 };
 
 const writerOf = ({ host, pid, pidStart }: Fields): Writer | undefined => {
-  const known = number(pid);
-  if (known === undefined || !Number.isSafeInteger(known) || known <= 0) return undefined;
-  return { host: text(host), pid: known, ...(typeof pidStart === 'string' ? { start: text(pidStart) } : {}) };
+  const processId = asNumber(pid);
+  if (processId === undefined || !Number.isSafeInteger(processId) || processId <= 0) return undefined;
+  return {
+    host: asText(host),
+    pid: processId,
+    ...(typeof pidStart === 'string' ? { start: asText(pidStart) } : {}),
+  };
 };
 
 const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   atMs,
-  outcome: text(fields.outcome) || 'unknown',
-  words: text(fields.words),
-  exitCode: number(fields.exitCode),
-  durationMs: number(fields.durationMs),
-  runs: textMap(fields.runs),
+  outcome: asText(fields.outcome) || 'unknown',
+  words: asText(fields.words),
+  exitCode: asNumber(fields.exitCode),
+  durationMs: asNumber(fields.durationMs),
+  runs: asTextMap(fields.runs),
   left: fields.left === true,
 });
 
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
-  const node: NodeName = text(fields.node);
+  const node: NodeName = asText(fields.node);
   const writer = writerOf(fields);
-  const [reason, rollout] = [text(fields.reason), text(fields.rollout)];
+  const [reason, rollout] = [asText(fields.reason), asText(fields.rollout)];
   return {
     id,
     atMs,
-    cluster: text(fields.cluster),
-    ...(fields.clusterId === undefined ? {} : { clusterId: text(fields.clusterId) }),
+    cluster: asText(fields.cluster),
+    ...(fields.clusterId === undefined ? {} : { clusterId: asText(fields.clusterId) }),
     ...(fields.isNamed === true && { isNamed: true }),
-    ...(fields.nodeId === undefined ? {} : { nodeId: text(fields.nodeId) }),
-    verb: text(fields.verb) || '?',
-    ...(fields.own === undefined ? {} : { own: text(fields.own) }),
-    target: text(fields.target) || node,
-    ...(Array.isArray(fields.targets) ? { targets: texts(fields.targets), batch: number(fields.batch) } : {}),
+    ...(fields.nodeId === undefined ? {} : { nodeId: asText(fields.nodeId) }),
+    verb: asText(fields.verb) || '?',
+    ...(fields.own === undefined ? {} : { own: asText(fields.own) }),
+    target: asText(fields.target) || node,
+    ...(Array.isArray(fields.targets)
+      ? { targets: asTextList(fields.targets), batch: asNumber(fields.batch) }
+      : {}),
     node,
-    units: texts(fields.units).filter((unit) => unit !== ''),
+    units: asTextList(fields.units).filter((unit) => unit !== ''),
     user: operatorOf(fields.user),
     writer,
     ...(reason === '' ? {} : { reason }),
     ...(rollout === '' ? {} : { rollout }),
-    commands: items(fields.commands).map(texts),
-    commandLines: texts(fields.commandLines),
-    takesAlong: texts(fields.takesAlong),
-    starts: texts(fields.starts),
-    expectedMs: number(fields.expectedMs) ?? 0,
-    before: textMap(fields.before),
-    untilMs: number(fields.untilMs),
-    ...(fields.cause === undefined ? {} : { cause: text(fields.cause) }),
+    commands: asList(fields.commands).map(asTextList),
+    commandLines: asTextList(fields.commandLines),
+    takesAlong: asTextList(fields.takesAlong),
+    starts: asTextList(fields.starts),
+    expectedMs: asNumber(fields.expectedMs) ?? 0,
+    before: asTextMap(fields.before),
+    untilMs: asNumber(fields.untilMs),
+    ...(fields.cause === undefined ? {} : { cause: asText(fields.cause) }),
   };
 };
 
-type Parsed = { readonly id: string; readonly atMs: number; readonly fields: Fields };
+type ParsedRecord = { readonly id: string; readonly atMs: number; readonly fields: Fields };
 
-const parse = (line: string): Parsed | undefined => {
+const parseRecord = (line: string): ParsedRecord | undefined => {
   const fields = parseJson(line);
   if (!isJsonObject(fields)) return undefined;
-  const id = text(fields.id);
+  const id = asText(fields.id);
   const atMs = typeof fields.ts === 'string' ? Date.parse(fields.ts) : Number.NaN;
   return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields };
 };
@@ -99,8 +106,8 @@ const parse = (line: string): Parsed | undefined => {
 const RECORD_START = '{"v":';
 
 /** Single actions have `intent` and `outcome`; rollouts have `rollout-begin` and `rollout-end`. */
-const BEGINS = /^(?:intent|[a-z]+-begin)$/u;
-const ENDS = /^(?:outcome|[a-z]+-end)$/u;
+const BEGIN_PHASE = /^(?:intent|[a-z]+-begin)$/u;
+const END_PHASE = /^(?:outcome|[a-z]+-end)$/u;
 
 export type AuditRead = {
   /** Oldest intent first. */
@@ -113,28 +120,28 @@ export type AuditRead = {
 export const readAudit = (lines: Iterable<string>): AuditRead => {
   const entries = new Map<string, AuditEntry>();
   let bad = 0;
-  const addRecord = ({ id, atMs, fields }: Parsed): void => {
-    const known = entries.get(id);
-    const phase = text(fields.phase);
-    if (BEGINS.test(phase)) {
-      const end = known?.end;
+  const addRecord = ({ id, atMs, fields }: ParsedRecord): void => {
+    const existingEntry = entries.get(id);
+    const phase = asText(fields.phase);
+    if (BEGIN_PHASE.test(phase)) {
+      const end = existingEntry?.end;
       entries.set(id, { ...entryOf(fields, id, atMs), ...(end === undefined ? {} : { end }) });
-    } else if (ENDS.test(phase)) {
-      const entry = known ?? entryOf(fields, id, atMs);
+    } else if (END_PHASE.test(phase)) {
+      const entry = existingEntry ?? entryOf(fields, id, atMs);
       entries.set(id, { ...entry, end: endOf(fields, atMs) });
     } else bad += 1;
   };
   for (const line of lines) {
     if (line.trim() === '') continue;
-    const record = parse(line);
+    const record = parseRecord(line);
     if (record !== undefined) {
       addRecord(record);
       continue;
     }
     bad += 1;
-    const at = line.lastIndexOf(RECORD_START);
-    const trailing = at > 0 ? parse(line.slice(at)) : undefined;
-    if (trailing !== undefined) addRecord(trailing);
+    const recordStart = line.lastIndexOf(RECORD_START);
+    const trailingRecord = recordStart > 0 ? parseRecord(line.slice(recordStart)) : undefined;
+    if (trailingRecord !== undefined) addRecord(trailingRecord);
   }
   return { entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs), bad };
 };

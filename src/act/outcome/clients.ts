@@ -1,6 +1,6 @@
 /**
- * Judges a restart or a reload by the other services. A client may give up on a server that was briefly away, and keep
- * failing although that server is healthy again.
+ * Verifies that other services still work after a restart or a reload. A client may give up on a server that was
+ * briefly away, and keep failing although that server is healthy again.
  */
 
 import { asObserved } from '../../diagnose/impact/dependants.ts';
@@ -43,15 +43,15 @@ const possibleClients = (cluster: Cluster, { target, units, takesAlong }: Plan):
   const servers = instancesWith(cluster, target.node, [...units, ...takesAlong]).map(
     ({ service }) => service,
   );
-  const withErrors = new Set(
+  const idsWithErrors = new Set(
     logErrorsOf(cluster).flatMap(({ isNew, instance }) => (isNew ? instance?.id : [])),
   );
   return [...cluster.instances.values()]
-    .filter(({ id, verdict }) => verdict === 'ok' && !withErrors.has(id))
+    .filter(({ id, verdict }) => verdict === 'ok' && !idsWithErrors.has(id))
     .filter(({ service }) => !servers.includes(service) && !isSystemOrJob(serviceByName(topology, service)))
-    .map((one) => ({
-      ...one,
-      isKnownDependant: allDependencies(topology, one.service).some((name) => servers.includes(name)),
+    .map((instance) => ({
+      ...instance,
+      isKnownDependant: allDependencies(topology, instance.service).some((name) => servers.includes(name)),
     }))
     .filter(({ isKnownDependant, node }) => isKnownDependant || node === target.node);
 };
@@ -72,19 +72,19 @@ const failureOf = (before: Cluster, cluster: Cluster, client: Client): string | 
   return isDeliberate ? undefined : `${name}, which depends on it, is now ${verdict}`;
 };
 
-const linesOf = ({ facts }: Cluster, { node, unit }: Client): readonly LogLine[] =>
+const logLinesOf = ({ facts }: Cluster, { node, unit }: Client): readonly LogLine[] =>
   facts.pushed.get(node)?.logs.get(unit?.unit ?? '') ?? [];
 
 /** Whether the client has just logged an error that was not among its last lines `before` the action. */
 const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): boolean => {
   const { pushed, units } = cluster.facts;
   const nowMs = cluster.atMs + skewMsOf(pushed.get(client.node)?.wall, units.get(client.node));
-  const errors = recordsOf(linesOf(cluster, client)).filter(
+  const errors = recordsOf(logLinesOf(cluster, client)).filter(
     (line) => nowMs - line.atMs < SILENCE.minMs && reportsFailure(line),
   );
   if (errors.length === 0) return false;
-  const known = new Set(recordsOf(linesOf(before, client)).map(({ text }) => templateOf(text)));
-  return errors.some(({ text }) => !known.has(templateOf(text)));
+  const knownTemplates = new Set(recordsOf(logLinesOf(before, client)).map(({ text }) => templateOf(text)));
+  return errors.some(({ text }) => !knownTemplates.has(templateOf(text)));
 };
 
 /**
@@ -101,19 +101,22 @@ export const withClients = (
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
     if (!endedWell(end.outcome)) return end;
     const endedMs = clock.now();
-    const lacksAnswer = ({ isKnownDependant, service, node }: Client): boolean =>
+    const awaitsHealthCheck = ({ isKnownDependant, service, node }: Client): boolean =>
       isKnownDependant && healthStatus(cluster(), service, node, endedMs).outcome !== 'succeeded';
-    for (const begunMs = clock.served(); !signal.aborted; await pause(1000, signal)) {
-      const waitedMs = clock.served() - begunMs;
+    const startedAtMs = clock.served();
+    while (!signal.aborted) {
+      const waitedMs = clock.served() - startedAtMs;
       const [failure] = clients.flatMap((client) => failureOf(before, cluster(), client) ?? []);
       if (failure !== undefined && waitedMs >= RECONNECT_MS)
         return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${failure}` };
       const isUndecided =
         waitedMs < DETECT_MS &&
-        clients.some((client) => lacksAnswer(client) || hasRecentError(before, cluster(), client));
+        clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client));
       if (failure === undefined && !isUndecided) return end;
-      for (const node of new Set(clients.filter(lacksAnswer).map((client) => client.node))) pollNow(node);
+      for (const node of new Set(clients.filter(awaitsHealthCheck).map((client) => client.node)))
+        pollNow(node);
       onProgress('healthy, checking the other services');
+      await pause(1000, signal);
     }
     return ABANDONED;
   };

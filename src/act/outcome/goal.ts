@@ -12,7 +12,7 @@ export type ActionEnd = {
   readonly outcome: ActionOutcome;
   /** The explanation for the operator and the audit log, such as "recovered in 6 s". */
   readonly message: string;
-  /** The last line that a user-defined command printed. It may hold a secret, so it is displayed but never stored. */
+  /** The last line that a custom command printed. It may hold a secret, so it is displayed but never stored. */
   readonly lastLine?: string;
   readonly exitCode?: number;
   /** The command was sent, but the console stopped watching before the action ended. */
@@ -36,7 +36,7 @@ export type SentAction = {
   readonly before: NodeUnits | undefined;
   /** Undefined if the command is known to have exited with 0. */
   readonly lost: LostResult | undefined;
-  /** The job of a timer succeeds only by ending, because the next one must not run beside it. */
+  /** The job of a timer succeeds only by ending, because the next one must not run at the same time. */
   readonly awaitsJobEnd?: boolean;
 };
 
@@ -81,10 +81,10 @@ export type Goal = {
   readonly units: readonly UnitName[];
   readonly statusOf: (name: UnitName, observed: Observed) => UnitStatus;
   /**
-   * Whether the change from `before` to `now` shows that the command ran. This evidence is required when the command's
-   * result was lost.
+   * Whether the change from `before` to `current` shows that the command ran. This evidence is required when the
+   * command's result was lost.
    */
-  readonly showsEffect: (now: UnitFacts, before: UnitFacts | undefined) => boolean;
+  readonly showsEffect: (current: UnitFacts, before: UnitFacts | undefined) => boolean;
   readonly timeoutMs: number;
   /** How long all units must keep their success, ms. If absent, one poll is enough. */
   readonly stableMs?: number;

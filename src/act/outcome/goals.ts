@@ -48,22 +48,24 @@ const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
       ? failed('stopped, and was started again')
       : pending('timeout', `${unit.active} (${unit.sub})`);
   },
-  showsEffect: (now, previous) => now.active !== previous?.active,
+  showsEffect: (current, previous) => current.active !== previous?.active,
   timeoutMs: commandTimeoutMs(options, plan),
   conclude: (tookMs, { snapshot }) => {
     const dependants = unitsSummary(options.topology, plan.takesAlong);
-    const also = dependants === '' ? '' : `; ${dependants} stopped with it`;
-    const forced = [...plan.units, ...plan.takesAlong].filter((name) =>
+    const dependantsNote = dependants === '' ? '' : `; ${dependants} stopped with it`;
+    const forcedUnits = [...plan.units, ...plan.takesAlong].filter((name) =>
       wasForcedToStop(factsIn(snapshot, name), factsIn(before, name)),
     );
-    const late =
-      forced.length === 0 ? '' : `; ${sentenceList(forced.map(unitLabel))} reached systemd's stop timeout`;
-    return succeeded(`stopped in ${durationText(tookMs)}${also}${late}`);
+    const timeoutNote =
+      forcedUnits.length === 0
+        ? ''
+        : `; ${sentenceList(forcedUnits.map(unitLabel))} reached systemd's stop timeout`;
+    return succeeded(`stopped in ${durationText(tookMs)}${dependantsNote}${timeoutNote}`);
   },
 });
 
 /** An end condition that a single poll of each named unit decides. */
-type StateRow = {
+type StateCondition = {
   /** `before` is the same unit before the command. */
   readonly isReached: (unit: UnitFacts, before: UnitFacts | undefined) => boolean;
   /** Describes a unit that has not reached the state, which is a failure at the timeout. */
@@ -72,7 +74,7 @@ type StateRow = {
 };
 
 const stateGoal =
-  ({ isReached, unreached, success }: StateRow) =>
+  ({ isReached, unreached, success }: StateCondition) =>
   ({ options, plan, before }: SentAction): Goal => ({
     units: plan.units,
     statusOf: (name, { snapshot }) => {
@@ -81,8 +83,8 @@ const stateGoal =
       return isReached(unit, factsIn(before, name)) ? REACHED : pending('failed', unreached);
     },
     // A state that the unit had before the command is no evidence.
-    showsEffect: (now, previous) =>
-      previous !== undefined && isReached(now, previous) && !isReached(previous, previous),
+    showsEffect: (current, previous) =>
+      previous !== undefined && isReached(current, previous) && !isReached(previous, previous),
     timeoutMs: recoveryTimeoutMs(options, plan),
     conclude: (_, { snapshot }) =>
       succeeded(success(plan.units.flatMap((name) => factsIn(snapshot, name) ?? []))),

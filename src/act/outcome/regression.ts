@@ -1,6 +1,6 @@
 /**
  * Compares a restarted or reloaded unit with its state before the command: its listening ports, the errors in its log
- * and its worker processes. Health checks ask only some ports, and a program may pass them while all its work fails.
+ * and its worker processes. Health checks query only some ports, and a program may pass them while all its work fails.
  */
 
 import { pause } from '../../lib/pause.ts';
@@ -30,7 +30,7 @@ const FIRST_EPHEMERAL_PORT = 32_768;
 /** The pause between two inspections. Errors that belong to a normal start have ended after this time. */
 const SETTLE_MS = 5000;
 const QUOTE_CHARS = 120;
-const COMPARED: readonly Verb[] = ['restart', 'rerun', 'reload'];
+const COMPARED_VERBS: readonly Verb[] = ['restart', 'rerun', 'reload'];
 
 /** Returns the sockets of `units` that no longer listen. A socket whose owner is not known counts too. */
 const lostSockets = (
@@ -43,7 +43,8 @@ const lostSockets = (
       (unit === undefined || units.includes(unit)) &&
       port < FIRST_EPHEMERAL_PORT &&
       !after.some(
-        (one) => one.protocol === protocol && one.port === port && (one.address ?? address) === address,
+        (socket) =>
+          socket.protocol === protocol && socket.port === port && (socket.address ?? address) === address,
       ),
   );
 
@@ -67,34 +68,37 @@ const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): reado
   );
 };
 
+/** `isSettled` is true if no further inspection is needed to confirm the regression. */
+type Regression = { readonly message: string; readonly isSettled: boolean };
+
 /**
- * Describes what has become worse between the inspections `before` and `now`; undefined if nothing has. A new error is
- * settled, which means that it needs no further inspection, once it was logged again after the `earlier` inspection.
- * Pure.
+ * Describes what has become worse between the inspections `before` and `current`; undefined if nothing has. A new error
+ * is settled, which means that it needs no further inspection, once it was logged again after the `previous`
+ * inspection. Pure.
  */
 export const regressionOf = (
   units: readonly UnitName[],
   before: Inspection,
-  earlier: Inspection | undefined,
-  now: Inspection,
-): { readonly message: string; readonly isSettled: boolean } | undefined => {
-  const lost = lostSockets(units, before.sockets ?? [], now.sockets ?? before.sockets ?? []);
-  if (lost.length > 0) {
-    const ports = sentenceList([...new Set(lost.map(socketText))].slice(0, 3));
+  previous: Inspection | undefined,
+  current: Inspection,
+): Regression | undefined => {
+  const closedSockets = lostSockets(units, before.sockets ?? [], current.sockets ?? before.sockets ?? []);
+  if (closedSockets.length > 0) {
+    const ports = sentenceList([...new Set(closedSockets.map(socketText))].slice(0, 3));
     return { message: `it no longer listens on ${ports}`, isSettled: false };
   }
-  const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
-  const earlierTemplates = templatesOf(earlier?.lines);
-  const earlierAtMs = earlier?.lines?.[0]?.atMs ?? 0;
-  const lasting = errors.filter(
-    ({ text, atMs }) => atMs > earlierAtMs && (!earlier || earlierTemplates.has(templateOf(text))),
+  const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
+  const earlierTemplates = templatesOf(previous?.lines);
+  const earlierAtMs = previous?.lines?.[0]?.atMs ?? 0;
+  const repeatedErrors = errors.filter(
+    ({ text, atMs }) => atMs > earlierAtMs && (!previous || earlierTemplates.has(templateOf(text))),
   );
-  const line = bestErrorMessage(lasting);
+  const line = bestErrorMessage(repeatedErrors);
   return line === undefined
     ? undefined
     : {
         message: `it keeps logging a new error: ${sanitiseLine(line, QUOTE_CHARS)}`,
-        isSettled: earlier !== undefined,
+        isSettled: previous !== undefined,
       };
 };
 
@@ -113,23 +117,25 @@ const workersOf = (mainPid: number, { processes }: Inspection): readonly [number
  * Returns the result that the workers or the log prove for a reload; undefined if they prove nothing. Pools start
  * workers on demand, so the old workers must be gone too, unless a new one names their pids, as with HAProxy's `-sf`.
  */
-const reloadEvidence = (mainPid: number, before: Inspection, now: Inspection): ActionEnd | undefined => {
-  const [old, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, now)];
-  const added = workers.flatMap(([pid, args]) => (old.has(pid) ? [] : args));
-  const newArguments = new Set(added.join(' ').split(' '));
-  const isReplaced = workers.every(([pid]) => !old.has(pid) || newArguments.has(`${pid}`));
-  if (old.size > 0 && added.length > 0 && isReplaced)
+const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection): ActionEnd | undefined => {
+  const [oldWorkers, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, current)];
+  const newCommandLines = workers.flatMap(([pid, args]) => (oldWorkers.has(pid) ? [] : args));
+  const newArguments = new Set(newCommandLines.join(' ').split(' '));
+  const isReplaced = workers.every(([pid]) => !oldWorkers.has(pid) || newArguments.has(`${pid}`));
+  if (oldWorkers.size > 0 && newCommandLines.length > 0 && isReplaced)
     return { outcome: 'succeeded', message: 'reloaded: it has new workers, and is healthy' };
-  const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
+  const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
   const message = bestErrorMessage(
-    errors.filter((one) => reportsFailure(one) && !isAboutRequest(one.text) && reportsFailedReload(one.text)),
+    errors.filter(
+      (record) => reportsFailure(record) && !isAboutRequest(record.text) && reportsFailedReload(record.text),
+    ),
   );
   if (message === undefined) return undefined;
   return { outcome: 'failed', message: `logged after the reload: ${sanitiseLine(message, 200)}` };
 };
 
 /** Counts the quorum leaders among the instances that the plan restarts. */
-const leaderships = ({ instances }: Cluster, { target, units, takesAlong }: Plan): number =>
+const countLeaders = ({ instances }: Cluster, { target, units, takesAlong }: Plan): number =>
   [...instances.values()].filter(
     ({ node, raft, unit }) =>
       node === target.node && raft === 'leader' && [...units, ...takesAlong].includes(unit?.unit ?? ''),
@@ -138,6 +144,74 @@ const leaderships = ({ instances }: Cluster, { target, units, takesAlong }: Plan
 /** Inspects the units again, and turns a provisional success into the final result. Never rejects. */
 export type Comparison = (success: ActionEnd, onProgress: (message: string) => void) => Promise<ActionEnd>;
 
+/** The units of an action as they were before its command, and the means to inspect them again. */
+type Baseline = {
+  readonly options: RunnerOptions;
+  readonly plan: Plan;
+  readonly signal: AbortSignal;
+  readonly units: readonly UnitName[];
+  /** The main process of a unit that is reloaded; otherwise 0. */
+  readonly mainPid: number;
+  readonly leaderCount: number;
+  readonly inspection: Inspection;
+  readonly inspectUnits: () => Promise<Inspection>;
+};
+
+/** Some programs, such as ZooKeeper, have a port that only their leader opens, so a former leader's ports are ignored. */
+const comparableInspection = ({ options, plan, leaderCount, inspection }: Baseline): Inspection => {
+  const hasSteppedDown = countLeaders(options.cluster(), plan) < leaderCount;
+  return hasSteppedDown ? { ...inspection, sockets: undefined } : inspection;
+};
+
+/** Adds to a result's message what the inspections could not confirm. */
+const withCaveats = (
+  end: ActionEnd,
+  before: Inspection,
+  after: Inspection,
+  awaitsWorkers: boolean,
+): ActionEnd => {
+  const notCompared = [
+    ...(before.sockets && after.sockets ? [] : ['ports']),
+    ...(before.lines && after.lines ? [] : ['log']),
+  ];
+  const parts = [end.message];
+  if (awaitsWorkers) parts.push('no change of its workers was seen');
+  if (notCompared.length > 0) parts.push(`${sentenceList(notCompared)} not compared`);
+  return { ...end, message: parts.join('; ') };
+};
+
+/** Inspects the units repeatedly, until they are as good as in the baseline, are clearly worse, or the time is up. */
+const compareWithBaseline = async (
+  baseline: Baseline,
+  success: ActionEnd,
+  onProgress: (message: string) => void,
+): Promise<ActionEnd> => {
+  const { options, plan, signal, units, mainPid } = baseline;
+  // A program may open its last port well after its health check passes.
+  const deadlineMs = options.clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
+  let previous: Inspection | undefined;
+  while (true) {
+    const current = await baseline.inspectUnits();
+    if (signal.aborted) return ABANDONED;
+    const before = comparableInspection(baseline);
+    const regression = regressionOf(units, before, previous, current);
+    const end = (plan.verb === 'reload' && reloadEvidence(mainPid, baseline.inspection, current)) || success;
+    if (end.outcome === 'failed') return end;
+
+    const hasTimedOut = options.clock.served() >= deadlineMs;
+    // A large configuration takes a while to load.
+    const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, baseline.inspection).length > 0;
+    if (regression === undefined && (!awaitsWorkers || hasTimedOut))
+      return withCaveats(end, before, current, awaitsWorkers);
+    if (regression !== undefined && (regression.isSettled || hasTimedOut))
+      return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${regression.message}` };
+
+    onProgress(`healthy, comparing its ${regression ? 'ports and its log' : 'workers'} with those before`);
+    previous = current;
+    await pause(SETTLE_MS, signal);
+  }
+};
+
 /**
  * Inspects the running units of a restart or a reload before its command. Resolves with undefined if there is nothing
  * to compare.
@@ -145,56 +219,26 @@ export type Comparison = (success: ActionEnd, onProgress: (message: string) => v
 export const beginComparison = async (
   options: RunnerOptions,
   plan: Plan,
-  link: Link,
+  connection: Link,
   signal: AbortSignal,
 ): Promise<Comparison | undefined> => {
-  const { inspect, clock } = options;
+  const { inspect } = options;
   const units = [...plan.units, ...plan.takesAlong].flatMap((name) => {
     const unit = unitOn(options.cluster(), plan.target.node, name);
     return isUp(unit) ? (unit?.id ?? name) : [];
   });
-  if (inspect === undefined || units.length === 0 || !COMPARED.includes(plan.verb)) return undefined;
-  const leadershipsBefore = leaderships(options.cluster(), plan);
+  if (inspect === undefined || units.length === 0 || !COMPARED_VERBS.includes(plan.verb)) return undefined;
+  const leaderCount = countLeaders(options.cluster(), plan);
   const isReload = plan.verb === 'reload';
   const mainPid = (isReload && unitOn(options.cluster(), plan.target.node, plan.unit)?.mainPid) || 0;
-  const first = await inspect(link, units, { signal, mainPid });
-  const compare: Comparison = async (success, onProgress) => {
-    // A program may open its last port well after its health check passes.
-    const untilMs = clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
-    for (let earlier: Inspection | undefined; ; await pause(SETTLE_MS, signal)) {
-      const now = await inspect(link, units, { signal, mainPid });
-      if (signal.aborted) return ABANDONED;
-      // Some programs, such as ZooKeeper, have a port that only their leader opens.
-      const hasSteppedDown = leaderships(options.cluster(), plan) < leadershipsBefore;
-      const before = hasSteppedDown ? { ...first, sockets: undefined } : first;
-      const regression = regressionOf(units, before, earlier, now);
-      const end = (isReload && reloadEvidence(mainPid, first, now)) || success;
-      if (end.outcome === 'failed') return end;
-      const isLate = clock.served() >= untilMs;
-      // A large configuration takes a while to load.
-      const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, first).length > 0;
-      if (regression === undefined && (!awaitsWorkers || isLate)) {
-        const message = `${end.message}${awaitsWorkers ? '; no change of its workers was seen' : ''}`;
-        const notCompared = [
-          ...(before.sockets && now.sockets ? [] : ['ports']),
-          ...(before.lines && now.lines ? [] : ['log']),
-        ];
-        return {
-          ...end,
-          message:
-            notCompared.length === 0 ? message : `${message}; ${sentenceList(notCompared)} not compared`,
-        };
-      }
-      if (regression !== undefined && (regression.isSettled || isLate))
-        return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${regression.message}` };
-      onProgress(`healthy, comparing its ${regression ? 'ports and its log' : 'workers'} with those before`);
-      earlier = now;
-    }
-  };
-  const judgeByRequests = withRequests(options, signal);
-  const judgeByClients = withClients(options, plan, signal);
+  const inspectUnits = (): Promise<Inspection> => inspect(connection, units, { signal, mainPid });
+  const inspection = await inspectUnits();
+  const baseline: Baseline = { options, plan, signal, units, mainPid, leaderCount, inspection, inspectUnits };
+  const verifyRequests = withRequests(options, signal);
+  const verifyClients = withClients(options, plan, signal);
   return async (success, onProgress) => {
-    const compared = await compare(success, onProgress);
-    return judgeByClients(await judgeByRequests(compared, onProgress), onProgress);
+    const unitsResult = await compareWithBaseline(baseline, success, onProgress);
+    const requestsResult = await verifyRequests(unitsResult, onProgress);
+    return verifyClients(requestsResult, onProgress);
   };
 };

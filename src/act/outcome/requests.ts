@@ -1,4 +1,4 @@
-/** Judges an action by the real requests in the access logs, which may fail although every health check passes. */
+/** Verifies an action with the real requests in the access logs, which may fail although every health check passes. */
 
 import { silentServices } from '../../diagnose/detectors/traffic.ts';
 import type { FailingRequests } from '../../diagnose/signals/requests.ts';
@@ -28,12 +28,14 @@ export const failedSharesOf = (cluster: Cluster): FailedShares =>
 
 /** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
 export const worseRequests = (cluster: Cluster, before: FailedShares = new Map(), sinceMs = 0) => {
-  const failing = failingRequests(cluster).find((now) => {
-    const { service, share, failures } = now;
-    const known = before.get(service);
+  const failing = failingRequests(cluster).find((current) => {
+    const { service, share, failures } = current;
+    const previous = before.get(service);
     // Requests that were only slow do not excuse errors.
-    const earlier = known && isOnlySlow(known) && !isOnlySlow(now) ? undefined : known?.share;
-    const hasGrown = earlier === undefined || (earlier < OUTAGE_SHARE && share > earlier + OUTAGE_SHARE);
+    const previousShare =
+      previous && isOnlySlow(previous) && !isOnlySlow(current) ? undefined : previous?.share;
+    const hasGrown =
+      previousShare === undefined || (previousShare < OUTAGE_SHARE && share > previousShare + OUTAGE_SHARE);
     return hasGrown && failures.some(({ lastMs }) => lastMs > sinceMs);
   });
   return failing && failingRequestsText(failing, cluster);
@@ -76,10 +78,10 @@ export const withRequests = (
     if (before.size === 0) return end;
     const failures = worseRequests(cluster());
     const isSilent = silentServices(cluster()).some((service) => before.has(service));
-    const relief = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
+    const recoveryText = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
     return {
       ...end,
-      message: `${end.message}; ${failures === undefined ? relief : `but still ${failures}`}`,
+      message: `${end.message}; ${failures === undefined ? recoveryText : `but still ${failures}`}`,
     };
   };
 };

@@ -8,6 +8,7 @@ import { messageOf } from '../../logs/message.ts';
 import { isJournalLive, runLog } from '../../logs/runs.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
 import { isHandedOver } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed } from '../../model/text/durations.ts';
@@ -28,7 +29,17 @@ import {
   isUp,
 } from '../../model/unit.ts';
 import { commandTimeoutMs, recoveryTimeoutMs } from '../run/runner-options.ts';
-import { failed, type Goal, NO_DATA, pending, REACHED, type SentAction, succeeded } from './goal.ts';
+import {
+  failed,
+  type Goal,
+  NO_DATA,
+  type Observed,
+  pending,
+  REACHED,
+  type SentAction,
+  succeeded,
+  type UnitStatus,
+} from './goal.ts';
 import { reportsFailedReload } from './regression.ts';
 import { factsIn, healthStatus, isNewRun, runStatus, splitBrainText } from './unit-status.ts';
 
@@ -43,50 +54,76 @@ const serviceOf = ({ options, plan }: SentAction, unit: UnitName) =>
   serviceByUnit(topologyAt(options, plan.target.node), unit);
 
 /**
- * Requires that all `units` run, and that the services among them stay healthy. `success` begins the message, as in
+ * Whether a success must be confirmed by a new systemd snapshot. If no snapshot can come, the health checks of a single
+ * instance decide, provided that systemctl waited for the job.
+ */
+const awaitsSnapshot = ({ plan, before }: SentAction, cluster: Cluster, name: UnitName): boolean =>
+  plan.target.kind === 'node' ||
+  isHandedOver(plan.verb) ||
+  (factsIn(before, name) !== undefined && isLinkUp(cluster, plan.target.node));
+
+/** Combines the unit's state in systemd with the `health` of its service, which is undefined if it belongs to none. */
+const startedUnitStatus = (
+  action: SentAction,
+  unit: UnitFacts,
+  health: UnitStatus | undefined,
+): UnitStatus => {
+  const { plan, before } = action;
+  const service = serviceOf(action, unit.unit);
+  const previous = factsIn(before, unit.unit);
+  const isRestart = plan.verb === 'restart' || plan.verb === 'rerun';
+  // Only a restart replaces the run of a unit that was already up.
+  const keepsRun = !isRestart && isRunning(previous);
+  const run = runStatus(action, unit, keepsRun || isNewRun(unit, previous));
+  // A first-boot step whose condition is not met has usually done its work earlier.
+  if (service === undefined && run.isFinal && isStartDone(unit)) return REACHED;
+  // A unit that was started before its dependencies were ready may succeed at systemd's next attempt.
+  if (!run.isFinal || awaitsAutoRestart(unit)) return pending('not-healthy', run.detail);
+  if (run.outcome !== 'succeeded' || health === undefined) return run;
+  if (isRunning(unit) || service?.job || isOnCall(unit)) return health;
+  return isUp(unit) ? pending('not-healthy', unit.active) : failed('stopped again');
+};
+
+/**
+ * Requires that all `units` run, and that the services among them stay healthy. `successText` begins the message, as in
  * "recovered" + " in 6 s".
  */
-export const healthGoal = (action: SentAction, units: readonly UnitName[], success: string): Goal => {
-  const { options, plan, before } = action;
-  const { node } = plan.target;
-  const isRestart = plan.verb === 'restart' || plan.verb === 'rerun';
+export const healthGoal = (action: SentAction, units: readonly UnitName[], successText: string): Goal => {
+  const { options, plan } = action;
   const services = units.flatMap((unit) => serviceOf(action, unit)?.name ?? []);
   const statusOf: Goal['statusOf'] = (name, { cluster, snapshot, sinceMs }) => {
     const service = serviceOf(action, name);
-    const health = service && healthStatus(cluster, service.name, node, sinceMs);
+    const health = service && healthStatus(cluster, service.name, plan.target.node, sinceMs);
     const unit = factsIn(snapshot, name);
-    const previous = factsIn(before, name);
-    if (unit === undefined) {
-      // If no snapshot can come, the health checks of a single instance decide, provided that systemctl waited for the
-      // job.
-      const needsSnapshot =
-        units.length > 1 ||
-        plan.target.kind === 'node' ||
-        isHandedOver(plan.verb) ||
-        (previous !== undefined && isLinkUp(cluster, node));
-      return health === undefined || (needsSnapshot && health.outcome === 'succeeded') ? NO_DATA : health;
-    }
-    // Only a restart replaces the run of a unit that was already up.
-    const keepsRun = !isRestart && isRunning(previous);
-    const run = runStatus(action, unit, keepsRun || isNewRun(unit, previous));
-    // A first-boot step whose condition is not met has usually done its work earlier.
-    if (service === undefined && run.isFinal && isStartDone(unit)) return REACHED;
-    // A unit that was started before its dependencies were ready may succeed at systemd's next attempt.
-    if (!run.isFinal || awaitsAutoRestart(unit)) return pending('not-healthy', run.detail);
-    if (run.outcome !== 'succeeded' || health === undefined) return run;
-    if (isRunning(unit) || service?.job || isOnCall(unit)) return health;
-    return isUp(unit) ? pending('not-healthy', unit.active) : failed('stopped again');
+    if (unit !== undefined) return startedUnitStatus(action, unit, health);
+    if (health === undefined) return NO_DATA;
+    const needsSnapshot = units.length > 1 || awaitsSnapshot(action, cluster, name);
+    return needsSnapshot && health.outcome === 'succeeded' ? NO_DATA : health;
   };
   return {
     units,
     statusOf,
-    showsEffect: (now, previous) =>
-      now.active !== (previous?.active ?? 'inactive') || isNewRun(now, previous),
+    showsEffect: (current, previous) =>
+      current.active !== (previous?.active ?? 'inactive') || isNewRun(current, previous),
     timeoutMs: recoveryTimeoutMs(options, plan),
     stableMs: options.stableMs(services),
     conclude: (tookMs, { cluster }) =>
-      succeeded(`${success} in ${durationText(tookMs)}${splitBrainText(cluster, services)}`),
+      succeeded(`${successText} in ${durationText(tookMs)}${splitBrainText(cluster, services)}`),
   };
+};
+
+/** The value of `ExecMainCode` for a process that exited, as opposed to one that a signal killed. */
+const CLD_EXITED = 1;
+
+/** Returns the status of a unit that shows no run since the command. */
+const statusWithoutNewRun = (action: SentAction, unit: UnitFacts): UnitStatus => {
+  const run = runStatus(action, unit, false);
+  if (run.outcome !== 'failed') return run;
+  // systemd unloads a one-shot unit that no other unit refers to as soon as it has succeeded.
+  const wasUnloaded = serviceOf(action, unit.unit)?.job && isInactive(unit) && !unit.stateChangeMs;
+  if (!wasUnloaded) return run;
+  const detail = 'it has not failed again, and systemd no longer lists its run';
+  return isHandedOver(action.plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
 };
 
 /** Requires a new run of the plan's only unit. If the unit is a long-running service, it must then stay healthy. */
@@ -98,39 +135,40 @@ const runGoal = (action: SentAction): Goal => {
   /** A job without `Type=oneshot` is active while it works. */
   const isWorking = (unit: UnitFacts): boolean =>
     isActivating(unit) || (plan.isJob === true && unit.type !== 'oneshot' && isUp(unit));
-  const statusOf: Goal['statusOf'] = (name, { cluster, snapshot }) => {
+
+  /** Adds the log line that explains a failed run, and waits briefly for that line if it has not arrived yet. */
+  const withLogLine = (failure: UnitStatus, unit: UnitFacts, { facts }: Cluster): UnitStatus => {
+    const record = recordToShow(unit, runLog(facts, node, new Map([[unit.unit, unit.invocation ?? '']])));
+    if (record !== undefined) return failed(`${failure.detail}; last log: ${messageOf(record.text)}`);
+    failedAtMs ??= options.clock.monotonic();
+    const isLogDue = options.clock.monotonic() - failedAtMs < LOG_DELAY_MS;
+    return isLogDue && isJournalLive(facts, node) ? pending('failed', failure.detail) : failure;
+  };
+
+  const statusOf = (name: UnitName, { cluster, snapshot }: Observed): UnitStatus => {
     const unit = factsIn(snapshot, name);
     if (unit === undefined) return NO_DATA;
-    const hasStarted = isNewRun(unit, previous);
-    const run = runStatus(action, unit, hasStarted);
+    if (!isNewRun(unit, previous)) return statusWithoutNewRun(action, unit);
+    const run = runStatus(action, unit, true);
     // The job of a timer, such as a backup, may take hours. Unless its end is awaited, having started is a success.
-    if (hasStarted && (plan.isJob || isRecurring(unit)) && run.outcome !== 'failed' && isWorking(unit))
+    if ((plan.isJob || isRecurring(unit)) && run.outcome !== 'failed' && isWorking(unit))
       return {
         ...pending('succeeded', run.isFinal ? 'running' : run.detail),
         suspendsTimeout: action.awaitsJobEnd,
       };
-    if (hasStarted && plan.isJob && isInactive(unit) && !hasJob(unit) && hasSucceeded(unit)) return REACHED;
-    if (run.outcome !== 'failed') return run;
-    if (!hasStarted) {
-      // systemd forgets a one-shot unit that no other unit refers to as soon as it has succeeded.
-      if (!serviceOf(action, name)?.job || !isInactive(unit) || unit.stateChangeMs) return run;
-      const detail = 'it has not failed again, and systemd no longer lists its run';
-      return isHandedOver(plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
-    }
-    const record = recordToShow(unit, runLog(cluster.facts, node, new Map([[name, unit.invocation ?? '']])));
-    if (record !== undefined) return failed(`${run.detail}; last log: ${messageOf(record.text)}`);
-    failedAtMs ??= options.clock.monotonic();
-    const isLogDue = options.clock.monotonic() - failedAtMs < LOG_DELAY_MS;
-    return isLogDue && isJournalLive(cluster.facts, node) ? pending('failed', run.detail) : run;
+    if (plan.isJob && isInactive(unit) && !hasJob(unit) && hasSucceeded(unit)) return REACHED;
+    return run.outcome === 'failed' ? withLogLine(run, unit, cluster) : run;
   };
+
   const conclude: Goal['conclude'] = (tookMs, { snapshot }) => {
     const unit = factsIn(snapshot, plan.unit);
     if (unit !== undefined && isWorking(unit))
       return succeeded(`started; still running after ${formatElapsed(tookMs)}`);
     if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isRecurring(unit))
       return healthGoal(action, plan.units, plan.verb === 'start' ? 'up' : 'recovered');
-    const exit = unit?.exitHow === 1 && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';
-    return succeeded(`done in ${durationText(tookMs)}${exit}`);
+    const exitText =
+      unit?.exitHow === CLD_EXITED && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';
+    return succeeded(`done in ${durationText(tookMs)}${exitText}`);
   };
   const timeoutMs = commandTimeoutMs(options, plan);
   return { units: [plan.unit], statusOf, showsEffect: isNewRun, timeoutMs, conclude };
@@ -142,9 +180,9 @@ export const startGoal = (action: SentAction): Goal => {
   const { verb, target, units, starts, takesAlong } = plan;
   const isStart = verb === 'start';
   if (target.kind === 'node' || units.length > 1 || starts.length > 0) {
-    const all = [...units, ...(isStart ? starts : takesAlong)];
-    const names = unitsSummary(topologyAt(options, target.node), all);
-    return healthGoal(action, all, `${isStart ? 'started' : 'restarted'} ${names}`);
+    const allUnits = [...units, ...(isStart ? starts : takesAlong)];
+    const names = unitsSummary(topologyAt(options, target.node), allUnits);
+    return healthGoal(action, allUnits, `${isStart ? 'started' : 'restarted'} ${names}`);
   }
   const unit = factsIn(before, plan.unit);
   const isJob = unit !== undefined && (isRecurring(unit) || serviceOf(action, plan.unit)?.job);
@@ -175,7 +213,7 @@ export const reloadGoal = (action: SentAction): Goal => ({
 });
 
 /**
- * After a user-defined command, the services that ran before must be healthy again. After one that reboots, the node
+ * After a custom command, the services that ran before must be healthy again. After one that reboots, the node
  * must also have a new boot id. The command's other effects are unknown, so only its own timeout ends the wait.
  */
 export const ownCommandGoal = (action: SentAction): Goal => {
@@ -186,7 +224,7 @@ export const ownCommandGoal = (action: SentAction): Goal => {
     (unit) => serviceOf(action, unit) && isRunning(factsIn(before, unit)),
   );
   const health = healthGoal(action, units, '');
-  const success = reboots ? 'rebooted' : 'exit 0';
+  const successText = reboots ? 'rebooted' : 'exit 0';
   return {
     ...health,
     // The node itself is listed, because there may be no service to wait for.
@@ -200,6 +238,6 @@ export const ownCommandGoal = (action: SentAction): Goal => {
     },
     timeoutMs,
     conclude: (tookMs) =>
-      succeeded(units.length === 0 ? success : `${success}, healthy after ${durationText(tookMs)}`),
+      succeeded(units.length === 0 ? successText : `${successText}, healthy after ${durationText(tookMs)}`),
   };
 };

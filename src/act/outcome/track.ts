@@ -1,4 +1,7 @@
-/** Watches an action after its command was sent, until its units reach the goal of its verb or the time is up. */
+/**
+ * Watches an action after its command was sent, until its units reach the goal of its verb or the time is up. If the
+ * result of the command was lost, for example with the ssh connection, the units must also show that it ran.
+ */
 
 import { reportsFailure } from '../../logs/error-line.ts';
 import { messageOf } from '../../logs/message.ts';
@@ -7,11 +10,20 @@ import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { withInvocations } from '../../model/invocations.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge, sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasJob, isDownForGood } from '../../model/unit.ts';
 import { awaitFacts, IDLE } from './await-facts.ts';
-import { ABANDONED, type ActionEnd, type Goal, type SentAction, type UnitStatus } from './goal.ts';
+import {
+  ABANDONED,
+  type ActionEnd,
+  type Goal,
+  type LostResult,
+  type Observed,
+  type SentAction,
+  type UnitStatus,
+} from './goal.ts';
 import { GOALS } from './goals.ts';
 import { factsIn, isNewRun, runState } from './unit-status.ts';
 
@@ -39,91 +51,171 @@ const PRECEDENCE: readonly ActionOutcome[] = ['timeout', 'not-healthy', 'failed'
 /** Returns "flaredb and iam: queued by systemd; novanet: failed, exit 3". The only unit of a goal is not named. */
 const statusText = ({ units }: Goal, statuses: readonly NamedStatus[]): string =>
   [...Map.groupBy(statuses, ({ detail }) => detail)]
-    .map(([detail, alike]) =>
-      units.length === 1 ? detail : `${sentenceList(alike.map(({ name }) => unitLabel(name)))}: ${detail}`,
+    .map(([detail, group]) =>
+      units.length === 1 ? detail : `${sentenceList(group.map(({ name }) => unitLabel(name)))}: ${detail}`,
     )
     .join('; ');
 
 /** Builds the result of a goal that these units have missed. If there are none, the health was not stable in time. */
-const missedGoal = (goal: Goal, missing: readonly NamedStatus[]): ActionEnd => {
-  const outcome = PRECEDENCE.find((one) => missing.some((status) => status.outcome === one)) ?? 'not-healthy';
-  const why = statusText(goal, missing) || 'it became healthy only just now';
-  if (outcome === 'failed') return { outcome, message: why };
-  if (outcome === 'unknown') return { outcome, message: `result not known: ${why}` };
+const missedGoal = (goal: Goal, unsuccessfulUnits: readonly NamedStatus[]): ActionEnd => {
+  const outcome =
+    PRECEDENCE.find((candidate) => unsuccessfulUnits.some((status) => status.outcome === candidate)) ??
+    'not-healthy';
+  const reason = statusText(goal, unsuccessfulUnits) || 'it became healthy only just now';
+  if (outcome === 'failed') return { outcome, message: reason };
+  if (outcome === 'unknown') return { outcome, message: `result not known: ${reason}` };
   const state = outcome === 'timeout' ? 'not done' : 'not healthy';
-  return { outcome, message: `${state} after ${formatAge(goal.timeoutMs)}: ${why}` };
+  return { outcome, message: `${state} after ${formatAge(goal.timeoutMs)}: ${reason}` };
+};
+
+/** An uninterrupted period in which all units have been at their goal. */
+type SuccessStreak = {
+  /** The monotonic time at which the streak began, ms. */
+  readonly fromMs: number;
+  /** The wall time of the polls that first showed the success, ms. */
+  readonly polledAtMs: number;
+  /** The wall time from which polls counted as evidence when the streak began, ms. */
+  readonly sinceMs: number;
+};
+
+/** The state of the wait for one goal, which is updated whenever the facts change. */
+type GoalWatch = {
+  readonly action: TrackedAction;
+  readonly goal: Goal;
+  /** When the timeout began, on the clock that pauses while this process is suspended, ms. */
+  timeoutFromMs: number;
+  /** The exit code or a change of the units shows that the command ran. */
+  hasCommandRun: boolean;
+  /** Set only while the goal is reached. */
+  streak?: SuccessStreak;
+};
+
+/** The state of a goal's units at one moment. */
+type GoalSample = {
+  readonly observed: Observed;
+  readonly statuses: readonly NamedStatus[];
+  /** Monotonic time, ms. */
+  readonly nowMs: number;
+  /** The wall time of the oldest poll on which the statuses rely, ms. */
+  readonly polledAtMs: number;
+};
+
+/** A result or a further goal ends the wait. Undefined continues it with extra polls, and `IDLE` without them. */
+type Decision = ActionEnd | Goal | typeof IDLE | undefined;
+
+const isUnsuccessful = ({ outcome }: UnitStatus): boolean => outcome !== 'succeeded';
+
+const suspendsTimeout = (status: UnitStatus): boolean => status.suspendsTimeout === true;
+
+const reportNewRuns = ({ plan, before, onRuns }: TrackedAction, units: readonly UnitFacts[]): void => {
+  const startedUnits = units.filter((unit) => isNewRun(unit, factsIn(before, unit.unit)));
+  if (verbs[plan.verb].needsHealth && startedUnits.length > 0)
+    onRuns(new Map(startedUnits.map(({ unit, invocation = '' }) => [unit, invocation])));
+};
+
+/** Reads the units from the polls since `sinceMs`, reports their new runs, and notes any sign that the command ran. */
+const takeSample = (watch: GoalWatch, sinceMs: number): GoalSample => {
+  const { action, goal } = watch;
+  const { options, plan, before } = action;
+  const cluster = options.cluster();
+  const lastSnapshot = cluster.facts.units.get(plan.target.node);
+  const snapshot = lastSnapshot !== undefined && lastSnapshot.atMs >= sinceMs ? lastSnapshot : undefined;
+  const units = goal.units.flatMap((name) => factsIn(snapshot, name) ?? []);
+  reportNewRuns(action, units);
+  watch.hasCommandRun ||=
+    before !== undefined && units.some((unit) => goal.showsEffect(unit, factsIn(before, unit.unit)));
+
+  const observed = { cluster, snapshot, sinceMs };
+  const statuses = goal.units.map((name): NamedStatus => ({ name, ...goal.statusOf(name, observed) }));
+  const polledAtMs = Math.min(...statuses.map((status) => status.polledAtMs ?? lastSnapshot?.atMs ?? 0));
+  return { observed, statuses, nowMs: options.clock.monotonic(), polledAtMs };
+};
+
+/** Begins, continues or ends the streak of successes. */
+const nextStreak = ({ streak, hasCommandRun }: GoalWatch, sample: GoalSample): SuccessStreak | undefined => {
+  if (!hasCommandRun || sample.statuses.some(isUnsuccessful)) return undefined;
+  const { sinceMs } = sample.observed;
+  // `sinceMs` changes when the wall clock is set back, and earlier polls cannot be compared with later ones.
+  if (streak?.sinceMs === sinceMs) return streak;
+  return { fromMs: sample.nowMs, polledAtMs: sample.polledAtMs, sinceMs };
+};
+
+/** Returns the goal's timeout, which is extended while data are missing or a service is proving its stability. */
+const timeLimitMs = ({ goal, streak }: GoalWatch, statuses: readonly UnitStatus[]): number => {
+  const { stableMs, timeoutMs } = goal;
+  if (stableMs === undefined) return timeoutMs;
+  if (streak !== undefined) return timeoutMs + GRACE_FACTOR * stableMs;
+  const failures = statuses.filter(isUnsuccessful);
+  const hasNoData = failures.length > 0 && failures.every(({ outcome }) => outcome === 'unknown');
+  return hasNoData ? NO_DATA_FACTOR * timeoutMs : timeoutMs;
+};
+
+/** Returns the result when there is nothing more to wait for. */
+const finalResult = (
+  { action, goal, streak, hasCommandRun }: GoalWatch,
+  { nowMs, observed, statuses }: GoalSample,
+): ActionEnd | Goal => {
+  const { lost, sentAtMs } = action;
+  if (streak !== undefined) return goal.conclude(nowMs - sentAtMs, observed);
+  if (hasCommandRun || lost === undefined) return missedGoal(goal, statuses.filter(isUnsuccessful));
+  return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; no sign that it ran` };
+};
+
+const lostResultText = ({ exitCode, why }: LostResult): string =>
+  exitCode ? why : `connection lost (${why})`;
+
+/** Reports a text such as "1 of 3 done; iam: queued by systemd". */
+const reportProgress = ({ action, goal }: GoalWatch, statuses: readonly NamedStatus[]): void => {
+  const doneCount = statuses.filter(({ isFinal }) => isFinal).length;
+  const firstPending = statuses.find(({ isFinal }) => !isFinal);
+  const parts: string[] = [];
+  if (action.lost !== undefined) parts.push(`${lostResultText(action.lost)}, checking`);
+  if (statuses.length > 1) parts.push(`${doneCount} of ${statuses.length} done`);
+  if (firstPending !== undefined) parts.push(statusText(goal, [firstPending]));
+  action.onProgress(parts.join('; '), `${firstPending?.name} ${firstPending?.stage ?? firstPending?.detail}`);
+};
+
+/** Decides whether the wait is over, and reports the progress if it is not. */
+const decide = (watch: GoalWatch, sample: GoalSample): Decision => {
+  const { action, goal, streak } = watch;
+  const { statuses } = sample;
+  const hasTimedOut = action.options.clock.served() - watch.timeoutFromMs >= timeLimitMs(watch, statuses);
+
+  if (streak !== undefined && goal.stableMs !== undefined) {
+    const hasLasted = sample.nowMs - streak.fromMs >= goal.stableMs;
+    const isConfirmedByNewPoll = sample.polledAtMs > streak.polledAtMs;
+    if (hasLasted && isConfirmedByNewPoll)
+      return goal.conclude(streak.fromMs - action.sentAtMs, sample.observed);
+    if (hasTimedOut) return missedGoal(goal, []);
+    action.onProgress('healthy, checking that it stays healthy', 'stable');
+    // The confirming poll is requested, because the next regular one may be far off.
+    return hasLasted ? undefined : IDLE;
+  }
+
+  // A service that still looks healthy after a lost command may be about to restart.
+  const awaitsEvidence = !watch.hasCommandRun && goal.stableMs !== undefined;
+  const isSettled = statuses.every(({ isFinal }) => isFinal) && !awaitsEvidence;
+  if (hasTimedOut || isSettled) return finalResult(watch, sample);
+  reportProgress(watch, statuses);
+  return statuses.some(suspendsTimeout) ? IDLE : undefined;
 };
 
 /** Resolves with the result of the action, or with the goal that follows this one. */
 export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<ActionEnd | Goal> => {
-  const { options, plan, before, lost, signal } = action;
-  const { clock } = options;
-  const { node } = plan.target;
-  const { stableMs, timeoutMs } = goal;
-  // `served` does not count the time in which this process was suspended and could see nothing.
-  let startedMs = clock.served();
-  // A reboot is expected to cut the connection, and its goal requires a new boot id as evidence.
-  let hasEvidence = lost === undefined || plan.own?.reboots === true;
-  /** Set while all units have reached the goal: since when, and the time of the polls that first showed it. */
-  let streak: { readonly fromMs: number; readonly polledAtMs: number; readonly sinceMs: number } | undefined;
-
-  const source = { ...options, signal, pollNow: () => options.pollNow(node) };
+  const { options, plan, lost, signal } = action;
+  const watch: GoalWatch = {
+    action,
+    goal,
+    timeoutFromMs: options.clock.served(),
+    // A reboot is expected to close the connection, and its goal requires a new boot id as evidence.
+    hasCommandRun: lost === undefined || plan.own?.reboots === true,
+  };
+  const source = { ...options, signal, pollNow: () => options.pollNow(plan.target.node) };
   const end = await awaitFacts<ActionEnd | Goal>(source, action.sinceMs, (sinceMs) => {
-    const cluster = options.cluster();
-    const latest = cluster.facts.units.get(node);
-    const snapshot = latest !== undefined && latest.atMs >= sinceMs ? latest : undefined;
-    const observed = { cluster, snapshot, sinceMs };
-    const units = goal.units.flatMap((name) => factsIn(snapshot, name) ?? []);
-    const started = units.filter((unit) => isNewRun(unit, factsIn(before, unit.unit)));
-    if (verbs[plan.verb].needsHealth && started.length > 0)
-      action.onRuns(new Map(started.map(({ unit, invocation = '' }) => [unit, invocation])));
-    hasEvidence ||= !!before && units.some((unit) => goal.showsEffect(unit, factsIn(before, unit.unit)));
-
-    const statuses = goal.units.map((name): NamedStatus => ({ name, ...goal.statusOf(name, observed) }));
-    const missing = statuses.filter(({ outcome }) => outcome !== 'succeeded');
-    const waiting = statuses.filter(({ isFinal }) => !isFinal);
-    const nowMs = clock.monotonic();
-    const polledAtMs = Math.min(...statuses.map((status) => status.polledAtMs ?? latest?.atMs ?? 0));
-    const isReached = missing.length === 0 && hasEvidence;
-    // `sinceMs` changes when the wall clock is set back, and earlier polls cannot be compared with later ones.
-    if (!isReached || streak?.sinceMs !== sinceMs) streak = undefined;
-    if (isReached) streak ??= { fromMs: nowMs, polledAtMs, sinceMs };
-
-    const hasNoData = missing.length > 0 && missing.every(({ outcome }) => outcome === 'unknown');
-    const limitMs =
-      stableMs !== undefined && hasNoData
-        ? NO_DATA_FACTOR * timeoutMs
-        : timeoutMs + (streak === undefined ? 0 : GRACE_FACTOR * (stableMs ?? 0));
-    const isOpenEnded = statuses.some(({ suspendsTimeout }) => suspendsTimeout);
-    if (isOpenEnded) startedMs = clock.served();
-    const isLate = clock.served() - startedMs >= limitMs;
-
-    if (streak !== undefined && stableMs !== undefined) {
-      const hasLasted = nowMs - streak.fromMs >= stableMs;
-      if (hasLasted && polledAtMs > streak.polledAtMs)
-        return goal.conclude(streak.fromMs - action.sentAtMs, observed);
-      if (isLate) return missedGoal(goal, []);
-      action.onProgress('healthy, checking that it stays healthy', 'stable');
-      // The confirming poll is requested, because the next regular one may be far off.
-      return hasLasted ? undefined : IDLE;
-    }
-    // A service that still looks healthy after a lost command may be about to restart.
-    const awaitsEvidence = !hasEvidence && stableMs !== undefined;
-    if (isLate || (waiting.length === 0 && !awaitsEvidence)) {
-      if (isReached) return goal.conclude(nowMs - action.sentAtMs, observed);
-      if (hasEvidence || lost === undefined) return missedGoal(goal, missing);
-      return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; no sign that it ran` };
-    }
-    const lostNote =
-      lost === undefined ? [] : [`${lost.exitCode ? lost.why : `connection lost (${lost.why})`}, checking`];
-    const count =
-      statuses.length > 1 ? [`${statuses.length - waiting.length} of ${statuses.length} done`] : [];
-    const [first] = waiting;
-    action.onProgress(
-      [...lostNote, ...count, ...(first ? [statusText(goal, [first])] : [])].join('; '),
-      `${first?.name} ${first?.stage ?? first?.detail}`,
-    );
-    return isOpenEnded ? IDLE : undefined;
+    const sample = takeSample(watch, sinceMs);
+    watch.streak = nextStreak(watch, sample);
+    if (sample.statuses.some(suspendsTimeout)) watch.timeoutFromMs = options.clock.served();
+    return decide(watch, sample);
   });
   return end === 'cancelled' ? ABANDONED : end;
 };
@@ -132,14 +224,14 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
 const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => {
   const snapshot = options.cluster().facts.units.get(plan.target.node);
   if (!verbs[plan.verb].needsHealth || snapshot === undefined || snapshot.atMs < sinceMs) return '';
-  const stopped = [...(plan.own ? plan.units : []), ...plan.takesAlong, ...plan.leavesStopped].filter(
+  const stoppedUnits = [...(plan.own ? plan.units : []), ...plan.takesAlong, ...plan.leavesStopped].filter(
     (name) => {
       const unit = factsIn(snapshot, name);
       if (unit === undefined || !isDownForGood(unit)) return false;
       return plan.leavesStopped.includes(name) || runState(options.topology, unit) !== 'done';
     },
   );
-  return stopped.length === 0 ? '' : `; still stopped: ${sentenceList(stopped.map(unitLabel))}`;
+  return stoppedUnits.length === 0 ? '' : `; still stopped: ${sentenceList(stoppedUnits.map(unitLabel))}`;
 };
 
 /**
@@ -147,25 +239,25 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
  */
 const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Promise<string | undefined> => {
   const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
-  const link = options.links.link(plan.target.node);
+  const connection = options.links.link(plan.target.node);
   const hasRun =
     unit !== undefined &&
     (unit.type === 'oneshot' || plan.isJob) &&
     isNewRun(unit, factsIn(before, plan.unit));
-  if (!hasRun || hasJob(unit) || link === undefined) return undefined;
+  if (!hasRun || hasJob(unit) || connection === undefined) return undefined;
   // The journal is queried, because the live feed of log lines may lag.
-  const log = await options.inspect?.(link, [unit.id ?? unit.unit], { signal });
+  const log = await options.inspect?.(connection, [unit.id ?? unit.unit], { signal });
   const lines = withInvocations(log?.lines?.toReversed() ?? []);
-  const last = recordsOf(lines).findLast(
+  const lastRecord = recordsOf(lines).findLast(
     ({ from, invocation }) => from === 'unit' && invocation === unit.invocation,
   );
-  return last !== undefined && reportsFailure(last) ? messageOf(last.text) : undefined;
+  return lastRecord !== undefined && reportsFailure(lastRecord) ? messageOf(lastRecord.text) : undefined;
 };
 
 /** Resolves with the verified result of the action, or as `cancelled` when the signal aborts. Never rejects. */
 export const track = async (action: TrackedAction): Promise<ActionEnd> => {
   const { plan, lost } = action;
-  // A user-defined command leaves no trace in systemd, unless it reboots the node.
+  // A custom command leaves no trace in systemd, unless it reboots the node.
   if (lost !== undefined && plan.own?.reboots === false)
     return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; its end is not known` };
   let end: ActionEnd | Goal = GOALS[plan.verb](action);
@@ -176,6 +268,6 @@ export const track = async (action: TrackedAction): Promise<ActionEnd> => {
     return { outcome: 'unverified', message: `exited with 0, but its last log line is an error: ${error}` };
   if (lost === undefined || end.outcome !== 'succeeded' || plan.own)
     return { ...end, message: `${end.message}${stillStoppedText(action)}` };
-  const trouble = lost.exitCode ? `systemctl ended with ${lost.why}` : 'the ssh connection was lost';
-  return { ...end, message: `${end.message}, although ${trouble}${stillStoppedText(action)}` };
+  const problem = lost.exitCode ? `systemctl ended with ${lost.why}` : 'the ssh connection was lost';
+  return { ...end, message: `${end.message}, although ${problem}${stillStoppedText(action)}` };
 };

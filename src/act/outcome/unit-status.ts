@@ -81,8 +81,8 @@ export const runStatus = (action: SentAction, unit: UnitFacts, hasStarted: boole
     case 'stopped':
       return failed('stopped again');
     case 'failed': {
-      const retry = isInRestartDelay(unit) ? ', and systemd will try again' : '';
-      return failed(`${failureText(unit)}${retry}`);
+      const retryNote = isInRestartDelay(unit) ? ', and systemd will try again' : '';
+      return failed(`${failureText(unit)}${retryNote}`);
     }
   }
 };
@@ -113,8 +113,8 @@ export const healthStatus = (
   // A verdict changes only after several failures in a row, so it may still rest on polls from before the command.
   const failure = checks.find((check) => check.failuresInRow > 0)?.last;
   if (failure === undefined) return { ...REACHED, polledAtMs };
-  const why = failure.ok ? reasonText(reason) : failure.failure.detail;
-  return pending(outcome, `its last health check failed: ${why}`);
+  const failureDetail = failure.ok ? reasonText(reason) : failure.failure.detail;
+  return pending(outcome, `its last health check failed: ${failureDetail}`);
 };
 
 /** Returns a suffix such as "; flaredb: two leaders still: node01, node02" for each service with a split brain. */

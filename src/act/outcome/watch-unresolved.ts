@@ -42,16 +42,16 @@ type Progress = Pick<Action, 'phase' | 'words' | 'outcome' | 'endedAtMs' | 'runs
 const progressOf = ({ atMs, user, writer, end }: AuditEntry, host: string, nowMs: number): Progress => {
   if (end !== undefined) {
     // The file is untrusted, and may hold any word as the outcome.
-    const outcome = ACTION_OUTCOMES.find((known) => known === end.outcome) ?? 'unknown';
+    const outcome = ACTION_OUTCOMES.find((candidate) => candidate === end.outcome) ?? 'unknown';
     return { phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
   }
-  const who = `(pid ${writer?.pid}, ${personOf(user)})`;
+  const consoleLabel = `(pid ${writer?.pid}, ${personOf(user)})`;
   if (writer?.host === host && isRunning(writer.pid, writer.start))
-    return { phase: 'watching', words: `running in another console ${who}` };
+    return { phase: 'watching', words: `running in another console ${consoleLabel}` };
   if (writer !== undefined && writer.host !== host && nowMs - atMs < OTHER_HOST_MS)
-    return { phase: 'watching', words: `may still run from ${writer.host} ${who}` };
-  const words = 'outcome not known: its console recorded no result';
-  return { phase: 'done', endedAtMs: nowMs, outcome: 'unknown', words };
+    return { phase: 'watching', words: `may still run from ${writer.host} ${consoleLabel}` };
+  const message = 'outcome not known: its console recorded no result';
+  return { phase: 'done', endedAtMs: nowMs, outcome: 'unknown', words: message };
 };
 
 /** Starts watching at once. A missing file is not an error. */
@@ -64,16 +64,16 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
   let isReading = false;
   let lastInterrupted: InterruptedRollout | undefined | 'unread' = 'unread';
   /** The last reported text of each action, by id. */
-  const reported = new Map<string, string>();
+  const reportedMessages = new Map<string, string>();
 
   const report = (entry: AuditEntry): void => {
     const { id, verb, atMs, units, writer, end } = entry;
     const isOpen = end === undefined && units.length > 0 && clock.now() - atMs < MAX_AGE_MS;
-    if (!isOpen && !reported.has(id)) return;
+    if (!isOpen && !reportedMessages.has(id)) return;
     if (!isVerb(verb) || !isOfCluster(entry, inventory) || isSameWriter(writer, self)) return;
     const progress = progressOf(entry, self.host, clock.now());
-    if (reported.get(id) === progress.words) return;
-    reported.set(id, progress.words);
+    if (reportedMessages.get(id) === progress.words) return;
+    reportedMessages.set(id, progress.words);
     const plan = recordedPlan(entry, verb, topology);
     options.onAction({ id, plan, from: personOf(entry.user), startedAtMs: atMs, ...progress });
   };

@@ -94,10 +94,10 @@ const startObstacle = (unit: UnitFacts): string | undefined =>
 
 type FactsOf = (unit: UnitName) => UnitFacts | undefined;
 /** The units that a command names, and those that it leaves down because they cannot start. */
-type NamedUnits = { readonly units: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
+type CommandUnits = { readonly units: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
 
 /** Returns the units that the verb applies to when the target is a whole node, in the topology's order. */
-const namedOnNode = (input: ActionContext, factsOf: FactsOf): NamedUnits => {
+const commandUnitsForNode = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
   const { verb, topology } = input;
   const { onNode, needsHealth } = verbs[verb];
   if (onNode === 'boot-target') return { units: [topology.firstBoot.ready.unit], leftDown: [] };
@@ -111,8 +111,8 @@ const namedOnNode = (input: ActionContext, factsOf: FactsOf): NamedUnits => {
   );
   const leftDown = units.flatMap((unit) => {
     const facts = needsHealth ? factsOf(unit) : undefined;
-    const why = facts && startObstacle(facts);
-    return why === undefined ? [] : [{ unit, why }];
+    const obstacle = facts && startObstacle(facts);
+    return obstacle === undefined ? [] : [{ unit, why: obstacle }];
   });
   return { units: units.filter((name) => !leftDown.some(({ unit }) => unit === name)), leftDown };
 };
@@ -125,105 +125,110 @@ const needsVerb = (verb: Verb, unit: UnitFacts | undefined): boolean => {
 };
 
 /** Leaves out masked or missing units, which would keep the others from starting. Returns all if none can start. */
-const startable = (units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
-  const found = units.filter((name) => {
+const startableUnits = (units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
+  const loadableUnits = units.filter((name) => {
     const unit = factsOf(name);
     return unit === undefined || loadFault(unit) === undefined;
   });
-  return found.length === 0 ? units : found;
+  return loadableUnits.length === 0 ? units : loadableUnits;
 };
 
 /** Leaves out the units that systemd has unloaded, unless the verb starts them or no other unit is left. */
-const withoutForgotten = (verb: Verb, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
+const withoutUnloaded = (verb: Verb, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
   if (verbs[verb].fits === 'down') return units;
-  const found = inService(units.flatMap((name) => factsOf(name) ?? []));
-  return units.filter((name) => factsOf(name) === undefined || found.some(({ unit }) => unit === name));
+  const loadedUnits = inService(units.flatMap((name) => factsOf(name) ?? []));
+  return units.filter((name) => factsOf(name) === undefined || loadedUnits.some(({ unit }) => unit === name));
 };
 
 /** Returns the units of a service that need the verb, or all of them if none does. */
-const namedOfService = (
+const commandUnitsForService = (
   { topology, snapshot, verb }: ActionContext,
   name: string,
   factsOf: FactsOf,
-): NamedUnits => {
+): CommandUnits => {
   const service = serviceByName(topology, name);
-  const present = service === undefined ? [`${name}.service`] : unitsThere(unitNames(service), snapshot);
-  const all = withoutForgotten(verb, present, factsOf);
-  const units = verbs[verb].needsHealth ? startable(all, factsOf) : all;
-  const fitting = units.length === 1 ? units : units.filter((unit) => needsVerb(verb, factsOf(unit)));
-  return { units: fitting.length === 0 ? units : fitting, leftDown: [] };
+  const existingUnits =
+    service === undefined ? [`${name}.service`] : unitsThere(unitNames(service), snapshot);
+  const loadedUnits = withoutUnloaded(verb, existingUnits, factsOf);
+  const units = verbs[verb].needsHealth ? startableUnits(loadedUnits, factsOf) : loadedUnits;
+  const unitsNeedingVerb =
+    units.length === 1 ? units : units.filter((unit) => needsVerb(verb, factsOf(unit)));
+  return { units: unitsNeedingVerb.length === 0 ? units : unitsNeedingVerb, leftDown: [] };
 };
 
-const namedUnits = (input: ActionContext, factsOf: FactsOf): NamedUnits => {
+const commandUnitsOf = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
   const { topology, target, known, snapshot } = input;
   if (isAdHoc(input.own)) return { units: [], leftDown: [] };
-  const own = topology.services.filter(
+  const commandServices = topology.services.filter(
     ({ name }) => input.own?.services.includes(name) && known?.services.includes(name),
   );
-  // A user-defined command may touch every unit of every service that it is for.
-  if (own.length > 0) return { units: unitsThere(own.flatMap(unitNames), snapshot), leftDown: [] };
+  // A custom command may touch every unit of every service that it is for.
+  if (commandServices.length > 0)
+    return { units: unitsThere(commandServices.flatMap(unitNames), snapshot), leftDown: [] };
   switch (target.kind) {
     case 'instance':
-      return namedOfService(input, target.service, factsOf);
+      return commandUnitsForService(input, target.service, factsOf);
     case 'step':
       return { units: [stepByName(topology, target.step)?.unit ?? `${target.step}.service`], leftDown: [] };
     case 'node':
-      return namedOnNode(input, factsOf);
+      return commandUnitsForNode(input, factsOf);
   }
 };
 
 /** Returns the stopped units that systemd starts along with `units`, through Requires= and Wants=. */
-const pulledIn = (
+const pulledInUnits = (
   input: ActionContext,
   units: readonly UnitName[],
   factsOf: FactsOf,
 ): readonly UnitName[] => {
-  const found = closure(units, (name) => {
+  const stoppedDependencies = closure(units, (name) => {
     const { requires = [], wants = [] } = ownerOfUnit(input.topology, name) ?? {};
     // A unit that is up is left out: it already has what it needs, or does not get it through this start.
     return installedOnNode(input, [...requires, ...wants]).filter((other) => isStopped(factsOf(other)));
   });
-  return watchedOnNode(input).filter((unit) => found.includes(unit) && !units.includes(unit));
+  return watchedOnNode(input).filter((unit) => stoppedDependencies.includes(unit) && !units.includes(unit));
 };
 
 /**
- * Returns all units that the action starts beside those it names. A restart pulls in stopped dependencies as a start
- * does, but its plan does not list them in `starts`, because its success does not depend on them.
+ * Returns all units that the action starts in addition to those it names. A restart pulls in stopped dependencies as a
+ * start does, but its plan does not list them in `starts`, because its success does not depend on them.
  */
 export const startedBy = (input: ActionContext & AffectedUnits): readonly UnitName[] => [
   ...input.starts,
-  ...(verbs[input.verb].needsHealth ? pulledIn(input, input.units, (unit) => newestFacts(input, unit)) : []),
+  ...(verbs[input.verb].needsHealth
+    ? pulledInUnits(input, input.units, (unit) => newestFacts(input, unit))
+    : []),
 ];
 
 /** Returns the units that require any of `units`, nearest first. */
-const dependants = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
+const dependantsOf = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
   const isOnNode = (unit: UnitName): boolean => installedOnNode(input, [unit]).length > 0;
-  const all = units.flatMap((unit) => requiredBy(input.topology, unit, isOnNode));
-  return unitsThere([...new Set(all)], input.snapshot).filter((name) => {
+  const requiringUnits = units.flatMap((unit) => requiredBy(input.topology, unit, isOnNode));
+  return unitsThere([...new Set(requiringUnits)], input.snapshot).filter((name) => {
     const unit = unitIn(input.snapshot, name);
     return !units.includes(name) && !(unit !== undefined && isForgotten(unit));
   });
 };
 
 /** Returns the jobs that systemd has queued or running for these units. */
-const pendingOf = (snapshot: NodeUnits | undefined, units: readonly UnitName[]): readonly PendingJob[] =>
+const pendingJobsOf = (snapshot: NodeUnits | undefined, units: readonly UnitName[]): readonly PendingJob[] =>
   units.flatMap((name): PendingJob[] => {
-    const known = unitIn(snapshot, name);
+    const unitFacts = unitIn(snapshot, name);
     // The job list is as old as the snapshot, but a pushed event may have updated the unit itself since.
-    const queued = snapshot?.jobs?.find((job) =>
-      known === undefined ? job.unit === name : job.id === known.job && hasJob(known),
+    const queuedJob = snapshot?.jobs?.find((job) =>
+      unitFacts === undefined ? job.unit === name : job.id === unitFacts.job && hasJob(unitFacts),
     );
-    if (queued !== undefined) {
-      return [{ unit: name, id: queued.id, type: queued.type, state: queued.state }];
+    if (queuedJob !== undefined) {
+      return [{ unit: name, id: queuedJob.id, type: queuedJob.type, state: queuedJob.state }];
     }
-    return known?.job !== undefined && hasJob(known) ? [{ unit: name, id: known.job }] : [];
+    return unitFacts?.job !== undefined && hasJob(unitFacts) ? [{ unit: name, id: unitFacts.job }] : [];
   });
 
 /** Returns the units that a bring-up (a start of the node's boot target) starts, and those that it leaves down. */
 const bringUpUnits = (
   { cluster: { facts }, topology, verb, known, snapshot }: ActionContext,
   factsOf: FactsOf,
-  { leftDown }: NamedUnits,
+  { leftDown }: CommandUnits,
 ): Pick<AffectedUnits, 'starts' | 'leftDown'> => {
   if (verb !== 'bring-up' || known === undefined) return { starts: [], leftDown };
   // While systemd does not answer, the snapshot does not say what is down.
@@ -245,20 +250,20 @@ export const affectedUnitsOf = (input: ActionContext): AffectedUnits => {
   const { snapshot, verb } = input;
   const spec = verbs[verb];
   const factsOf: FactsOf = (name) => unitIn(snapshot, name);
-  const named = namedUnits(input, factsOf);
-  const dependantUnits = spec.takesAlong || spec.pullsIn ? dependants(input, named.units) : [];
+  const commandUnits = commandUnitsOf(input, factsOf);
+  const dependantUnits = spec.takesAlong || spec.pullsIn ? dependantsOf(input, commandUnits.units) : [];
   const leavesStopped = dependantUnits.filter((unit) => isStopped(factsOf(unit)));
   const isActive = (unit: UnitName): boolean =>
     !leavesStopped.includes(unit) && !awaitsTrigger(factsOf(unit));
   const takesAlong = spec.takesAlong ? dependantUnits.filter(isActive) : [];
-  const bringUp = bringUpUnits(input, factsOf, named);
-  const starts = spec.pullsIn ? pulledIn(input, named.units, factsOf) : bringUp.starts;
+  const bringUp = bringUpUnits(input, factsOf, commandUnits);
+  const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : bringUp.starts;
   return {
-    units: named.units,
+    units: commandUnits.units,
     takesAlong,
     leavesStopped: spec.leavesDown ? [] : leavesStopped,
     starts,
     leftDown: bringUp.leftDown,
-    pending: pendingOf(snapshot, [...named.units, ...takesAlong, ...starts]),
+    pending: pendingJobsOf(snapshot, [...commandUnits.units, ...takesAlong, ...starts]),
   };
 };

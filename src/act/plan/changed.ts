@@ -13,57 +13,62 @@ import { unprovedTexts } from './change-text.ts';
 import { foreignActionsSentence, isHigherRisk, riskWords } from './risk.ts';
 import { isPassive } from './unit-names.ts';
 
-/** Objects to a higher risk, and to actions of other consoles that the operator was not shown. */
-const concurrencyText = (current: Plan, confirmed: Plan, nowMs: number): readonly string[] => {
-  const known = new Set(confirmed.beside?.map(({ id }) => id));
-  const newActions = (current.beside ?? []).filter(({ id }) => !known.has(id));
-  const worse = isHigherRisk(current.risk, confirmed.risk) ? current.risk : undefined;
-  const relevant =
-    worse === undefined ? newActions.filter(({ target }) => target.node === current.target.node) : newActions;
-  if (relevant.length > 0)
-    return [`${foreignActionsSentence(relevant, worse, nowMs)}: wait until it ends, or check the plan again`];
-  if (worse === undefined) return [];
-  if (worse.kind === 'unproved')
+/** Reports a higher risk, and actions of other consoles that the operator was not shown. */
+const riskObjections = (current: Plan, confirmed: Plan, nowMs: number): readonly string[] => {
+  const confirmedIds = new Set(confirmed.beside?.map(({ id }) => id));
+  const newActions = (current.beside ?? []).filter(({ id }) => !confirmedIds.has(id));
+  const raisedRisk = isHigherRisk(current.risk, confirmed.risk) ? current.risk : undefined;
+  const conflictingActions =
+    raisedRisk === undefined
+      ? newActions.filter(({ target }) => target.node === current.target.node)
+      : newActions;
+  if (conflictingActions.length > 0)
+    return [
+      `${foreignActionsSentence(conflictingActions, raisedRisk, nowMs)}: wait until it ends, or check the plan again`,
+    ];
+  if (raisedRisk === undefined) return [];
+  if (raisedRisk.kind === 'unproved')
     return unprovedTexts([current]).map((text) => `${text}: check the plan again`);
   const restartingNodes = current.quorum.find(({ breaks }) => breaks)?.away ?? [];
-  const why =
-    restartingNodes.length === 0
-      ? ''
-      : `${sentenceList(restartingNodes)} ${restartingNodes.length === 1 ? 'is' : 'are'} restarting, and `;
-  return [`${why}it would ${riskWords(worse).would} now: check the plan again`];
+  const isOrAre = restartingNodes.length === 1 ? 'is' : 'are';
+  const restartNote =
+    restartingNodes.length === 0 ? '' : `${sentenceList(restartingNodes)} ${isOrAre} restarting, and `;
+  return [`${restartNote}it would ${riskWords(raisedRisk).would} now: check the plan again`];
 };
 
-/** Objects to units that the action would now stop or start in addition. `effect` is "stop" or "start". */
+/** Reports units that the action would now stop or start in addition. `effect` is "stop" or "start". */
 const additionalUnits = (
   effect: string,
-  now: readonly UnitName[],
+  current: readonly UnitName[],
   confirmed: readonly UnitName[],
 ): readonly string[] => {
-  const more = now.filter((unit) => !confirmed.includes(unit));
-  return more.length === 0
+  const addedUnits = current.filter((unit) => !confirmed.includes(unit));
+  return addedUnits.length === 0
     ? []
-    : [`it would ${effect} ${sentenceList(more.map(unitLabel))} as well now: check the plan again`];
+    : [`it would ${effect} ${sentenceList(addedUnits.map(unitLabel))} as well now: check the plan again`];
 };
 
-/** Objects to units that systemd would no longer start, because one of their conditions has failed since. */
+/** Reports units that systemd would no longer start, because one of their conditions has failed since. */
 const newlySkipped = (current: Plan, confirmed: Plan): readonly string[] =>
   (current.skips ?? [])
-    .filter(({ unit }) => !confirmed.skips?.some((known) => known.unit === unit))
+    .filter(({ unit }) => !confirmed.skips?.some((confirmedSkip) => confirmedSkip.unit === unit))
     .map((skipped) => `${skippedText(current, skipped)}: check the plan again`);
 
-/** Objects to changes that are no longer safe, if the operator has accepted only a risk that has nothing to do with them. */
+/** Reports changes that are no longer safe, if the operator has accepted only a risk that has nothing to do with them. */
 const newlyUnproved = (current: Plan, confirmed: Plan): readonly string[] => {
-  const accepted = confirmed.risk?.kind;
-  if ((accepted !== 'hazard' && accepted !== 'system') || isHigherRisk(current.risk, confirmed.risk))
+  const acceptedRisk = confirmed.risk?.kind;
+  if ((acceptedRisk !== 'hazard' && acceptedRisk !== 'system') || isHigherRisk(current.risk, confirmed.risk))
     return [];
-  const known = changedUnits(confirmed.changes.filter(({ isSafe }) => !isSafe));
-  const changes = current.changes.filter((change) => 'unit' in change && !known.includes(change.unit));
+  const acceptedUnits = changedUnits(confirmed.changes.filter(({ isSafe }) => !isSafe));
+  const changes = current.changes.filter(
+    (change) => 'unit' in change && !acceptedUnits.includes(change.unit),
+  );
   return unprovedTexts([{ ...current, changes }]).map((text) => `${text}: check the plan again`);
 };
 
 /** Returns one sentence for each objection; empty if the confirmation still holds. */
 export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): readonly string[] => {
-  const stops = interruptedUnits(current.changes).filter((unit) => !isPassive(unit));
+  const stoppedUnits = interruptedUnits(current.changes).filter((unit) => !isPassive(unit));
   const hazards = (current.hazards ?? []).filter((hazard) => !confirmed.hazards?.includes(hazard));
   const newWarnings = [
     ...newlySkipped(current, confirmed),
@@ -71,9 +76,12 @@ export const changedSince = (confirmed: Plan, current: Plan, nowMs: number): rea
   ];
   return [
     // A new warning also raises the risk, which need not be reported twice.
-    ...(newWarnings.length > 0 ? newWarnings : concurrencyText(current, confirmed, nowMs)),
+    ...(newWarnings.length > 0 ? newWarnings : riskObjections(current, confirmed, nowMs)),
     ...newlyUnproved(current, confirmed),
-    ...additionalUnits('stop', stops, [...interruptedUnits(confirmed.changes), ...confirmed.takesAlong]),
+    ...additionalUnits('stop', stoppedUnits, [
+      ...interruptedUnits(confirmed.changes),
+      ...confirmed.takesAlong,
+    ]),
     // The commands that run are those that were shown, so a start does not name units that have gone down since.
     ...additionalUnits('start', current.starts, [...confirmed.units, ...confirmed.starts]),
   ];

@@ -29,23 +29,26 @@ export type ChangeSet = NodeFacts & { readonly changes: readonly PlannedChange[]
 
 /** Returns the settings by the names under which the units are polled, with their state from the newer snapshot. */
 const currentSettings = ({ cluster, target, snapshot, verb }: ActionContext): NodeFacts['settings'] => {
-  const read = cluster.facts.unitSettings.get(target.node);
+  const storedSettings = cluster.facts.unitSettings.get(target.node);
   // Without D-Bus, the settings cannot be read, and a bring-up is the action that starts D-Bus again.
   const startsBus = verb === 'bring-up' && isSystemdSilent(cluster.facts.links.get(target.node));
-  if (read === undefined || startsBus) return undefined;
+  if (storedSettings === undefined || startsBus) return undefined;
   const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
   // A restart does not follow `PropagatesStopTo=` in systemd 252. It does in 257.
-  const keepsOthers =
+  const ignoresStopPropagation =
     verbs[verb].change === 'restart' && Number.parseInt(snapshot?.systemdVersion ?? '', 10) <= 252;
   return new Map(
-    read
+    storedSettings
       .filter(({ unit }) => watchedName(unit) === unit)
-      .map((one) => {
-        const facts = unitIn(snapshot, one.unit);
-        const isActive = facts === undefined ? one.isActive : !isDownForGood(facts) && !isOnCall(facts);
-        const values = new Map([...one.values].map(([name, items]) => [name, items.map(watchedName)]));
-        if (keepsOthers) values.delete('PropagatesStopTo');
-        return [one.unit, { ...one, isActive, values }];
+      .map((unitSettings) => {
+        const facts = unitIn(snapshot, unitSettings.unit);
+        const isActive =
+          facts === undefined ? unitSettings.isActive : !isDownForGood(facts) && !isOnCall(facts);
+        const values = new Map(
+          [...unitSettings.values].map(([name, items]) => [name, items.map(watchedName)]),
+        );
+        if (ignoresStopPropagation) values.delete('PropagatesStopTo');
+        return [unitSettings.unit, { ...unitSettings, isActive, values }];
       }),
   );
 };
@@ -65,22 +68,22 @@ const topologyChanges = (context: ActionContext, affected: AffectedUnits): reado
 /** Adds the jobs that systemd would derive from the units' settings, and an unknown change for unreadable units. */
 const withSystemdJobs = (
   { node, settings }: NodeFacts,
-  expected: readonly UnitChange[],
+  expectedChanges: readonly UnitChange[],
   roots: readonly UnitName[],
   type: UnitChange['kind'],
 ): readonly PlannedChange[] => {
-  if (settings === undefined || !isJobType(type)) return expected;
+  if (settings === undefined || !isJobType(type)) return expectedChanges;
   const { jobs, unread } = propagate(
     roots.map((unit) => ({ unit, type })),
     (unit) => settings.get(unit),
   );
-  const added = jobs
-    .filter((job) => !expected.some(({ unit, kind }) => unit === job.unit && kind === job.type))
+  const derivedChanges = jobs
+    .filter((job) => !expectedChanges.some(({ unit, kind }) => unit === job.unit && kind === job.type))
     .map(({ unit, type: kind, from }): UnitChange => ({ kind, node, unit, origin: 'systemd', from }));
   const description = `the settings of ${unitList(unread)} could not be read`;
   return [
-    ...expected,
-    ...added,
+    ...expectedChanges,
+    ...derivedChanges,
     ...(unread.length === 0 ? [] : [{ kind: 'unknown', node, description } as const]),
   ];
 };
@@ -116,13 +119,13 @@ const commandChanges = (
   const { node } = facts;
   if (isAdHoc(command))
     return [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
-  const assumed = command.reboots
+  const assumedChanges = command.reboots
     ? rebootChanges(facts)
     : [...units, ...takesAlong].map(
         (unit): UnitChange => ({ kind: 'restart', node, unit, origin: 'custom-command' }),
       );
   const description = `${command.name} is a custom command, whose effect is not predicted`;
-  return [{ kind: 'unknown', node, description }, ...assumed];
+  return [{ kind: 'unknown', node, description }, ...assumedChanges];
 };
 
 /** Marks the restart of a unit whose next start would be skipped, or is expected to fail. */
@@ -150,14 +153,15 @@ export const withUnitsToVerify = (
   affected: AffectedUnits,
   { changes, snapshot, topology }: ChangeSet,
 ): AffectedUnits => {
-  const polled = (kind: UnitChange['kind']): readonly UnitName[] =>
+  const polledUnits = (kind: UnitChange['kind']): readonly UnitName[] =>
     changedUnits(changesOfKind(changes, kind).filter(({ origin }) => origin === 'systemd')).filter(
       (unit) => unitIn(snapshot, unit) !== undefined && !affected.units.includes(unit),
     );
-  const started = verb === 'start' ? polled('start').filter((unit) => serviceByUnit(topology, unit)) : [];
+  const startedServiceUnits =
+    verb === 'start' ? polledUnits('start').filter((unit) => serviceByUnit(topology, unit)) : [];
   return {
     ...affected,
-    takesAlong: [...affected.takesAlong, ...polled(verbs[verb].leavesDown ? 'stop' : 'restart')],
-    starts: [...affected.starts, ...started],
+    takesAlong: [...affected.takesAlong, ...polledUnits(verbs[verb].leavesDown ? 'stop' : 'restart')],
+    starts: [...affected.starts, ...startedServiceUnits],
   };
 };

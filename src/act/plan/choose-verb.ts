@@ -14,7 +14,10 @@ import { askGuard } from './steps.ts';
 export type ChosenVerb = { readonly verb: Verb; readonly why?: string };
 
 const ONE_SHOT: ChosenVerb = { verb: 'rerun', why: 'it is a one-shot unit, so it is run again' };
-const RETRIED: ChosenVerb = { verb: 'rerun', why: 'systemd waits to try it again, so it is run at once' };
+const AWAITS_AUTO_RESTART: ChosenVerb = {
+  verb: 'rerun',
+  why: 'systemd waits to try it again, so it is run at once',
+};
 const BRING_UP: ChosenVerb = {
   verb: 'bring-up',
   why: 'the boot target starts all that should run on the node, first-boot steps too',
@@ -35,7 +38,7 @@ const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): Ch
   // A rerun stops its unit and restarts those that require it, and a start must interrupt nothing.
   if (isUp(unit) || askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0)
     return undefined;
-  return isJob ? ONE_SHOT : RETRIED;
+  return isJob ? ONE_SHOT : AWAITS_AUTO_RESTART;
 };
 
 /**
@@ -54,14 +57,16 @@ export const chooseVerb = (
     return unit !== undefined && isRecurring(unit) && isActivating(unit);
   });
   if (requested === 'restart' && hasRunningJob) return ONE_SHOT;
-  const [first, ...others] = targets.map((target) => {
-    const better = betterVerb(cluster, requested, target);
-    if (better === undefined) return undefined;
-    const { refusals, commands } = askGuard(cluster, { verb: better.verb, target });
+  const [firstChoice, ...otherChoices] = targets.map((target) => {
+    const alternative = betterVerb(cluster, requested, target);
+    if (alternative === undefined) return undefined;
+    const { refusals, commands } = askGuard(cluster, { verb: alternative.verb, target });
     const missingRights = rightsRefusals(target.node, cluster.facts.rights.get(target.node), commands);
-    const lacksOnlyRights = missingRights.length > 0 && missingRights.length === refusals.length;
-    const isPlainAllowed = askGuard(cluster, { verb: requested, target }).refusals.length === 0;
-    return lacksOnlyRights && isPlainAllowed ? undefined : better;
+    const isRefusedOnlyForRights = missingRights.length > 0 && missingRights.length === refusals.length;
+    const isRequestedVerbAllowed = askGuard(cluster, { verb: requested, target }).refusals.length === 0;
+    return isRefusedOnlyForRights && isRequestedVerbAllowed ? undefined : alternative;
   });
-  return first && others.every((other) => other?.verb === first.verb) ? first : { verb: requested };
+  return firstChoice && otherChoices.every((choice) => choice?.verb === firstChoice.verb)
+    ? firstChoice
+    : { verb: requested };
 };

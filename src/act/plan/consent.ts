@@ -1,23 +1,23 @@
-/** Decides whether a yes to one version of a plan also holds for a newer version. Pure. */
+/** Decides whether the operator's confirmation of a plan also holds for a newer version of that plan. Pure. */
 
 import type { Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { changedSince } from './changed.ts';
 
-const coversStep = (read: Plan, current: Plan): boolean =>
-  targetName(read.target) === targetName(current.target) &&
+const coversStep = (confirmed: Plan, current: Plan): boolean =>
+  targetName(confirmed.target) === targetName(current.target) &&
   // Any earlier command only clears the start limit of the affected units.
-  JSON.stringify(read.commands.at(-1)) === JSON.stringify(current.commands.at(-1)) &&
-  (current.effects ?? []).every((effect) => read.effects?.includes(effect)) &&
-  changedSince(read, current, 0).length === 0;
+  JSON.stringify(confirmed.commands.at(-1)) === JSON.stringify(current.commands.at(-1)) &&
+  (current.effects ?? []).every((effect) => confirmed.effects?.includes(effect)) &&
+  changedSince(confirmed, current, 0).length === 0;
 
 /**
- * Whether `current` has the same steps as the plan that the operator has `read`, and no further consequences. The order
- * of the steps does not count, because it follows the leadership even while a rollout runs.
+ * Whether `current` has the same steps as the plan that the operator has confirmed, and no further consequences. The
+ * order of the steps does not count, because it follows the leadership even while a rollout runs.
  */
-export const coversPlan = (read: RolloutPlan, current: RolloutPlan): boolean =>
-  read.gated === current.gated &&
-  (current.typed === undefined || current.typed === read.typed) &&
-  read.steps.length === current.steps.length &&
-  current.steps.every((step) => read.steps.some(({ plan }) => coversStep(plan, step.plan)));
+export const coversPlan = (confirmed: RolloutPlan, current: RolloutPlan): boolean =>
+  confirmed.gated === current.gated &&
+  (current.typed === undefined || current.typed === confirmed.typed) &&
+  confirmed.steps.length === current.steps.length &&
+  current.steps.every((step) => confirmed.steps.some(({ plan }) => coversStep(plan, step.plan)));

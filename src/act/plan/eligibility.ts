@@ -95,14 +95,14 @@ export type FittingState = {
   readonly retried?: string;
 };
 
-/** Builds a state that one predicate decides. The result of `whyNot` follows the name of the unit. */
+/** Builds a state that one predicate decides. The result of `describeMismatch` follows the name of the unit. */
 const simpleState = (
-  is: (unit: UnitFacts) => boolean,
+  isInState: (unit: UnitFacts) => boolean,
   adjective: string,
-  whyNot = (_: UnitFacts): string => `is not ${adjective}`,
+  describeMismatch = (_: UnitFacts): string => `is not ${adjective}`,
 ): FittingState => ({
-  has: (unit) => unit !== undefined && is(unit),
-  may: (unit, subject) => is(unit) || `${subject} ${whyNot(unit)}`,
+  has: (unit) => unit !== undefined && isInState(unit),
+  may: (unit, subject) => isInState(unit) || `${subject} ${describeMismatch(unit)}`,
   onNode: (node) => `nothing on ${node} is ${adjective}`,
   not: `it is not ${adjective}`,
   none: `nothing here is ${adjective}`,

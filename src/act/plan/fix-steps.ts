@@ -1,4 +1,7 @@
-/** Decides which of the next steps the fix runs, why it leaves out the others, and which causes remain. Pure. */
+/**
+ * Selects the steps of the automatic fix, which runs the recommended repair steps after one confirmation. This file
+ * decides which steps it runs, why it leaves out the others, and which causes remain afterwards. Pure.
+ */
 
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
@@ -44,14 +47,14 @@ export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string 
 
 /** Returns true if the fix has a step to run, or else why its first step is left out; undefined without any step. */
 export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
-  let first: string | undefined;
+  let firstReason: string | undefined;
   for (const action of consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step))) {
-    const why = whyUnprovedNow(cluster, action);
-    if (why === undefined) return true;
-    first ??= `${actionName(action)} needs your decision: ${why}`;
+    const reason = whyUnprovedNow(cluster, action);
+    if (reason === undefined) return true;
+    firstReason ??= `${actionName(action)} needs your decision: ${reason}`;
   }
-  const refused = plannedSteps(cluster).find(({ isRefused }) => isRefused);
-  return first ?? (refused && `${refused.words} needs your decision: ${refused.why}`);
+  const refusedStep = plannedSteps(cluster).find(({ isRefused }) => isRefused);
+  return firstReason ?? (refusedStep && `${refusedStep.words} needs your decision: ${refusedStep.why}`);
 };
 
 /** The next steps that the guard has refused, and the last resorts, each with the reason why the fix omits it. */
@@ -66,7 +69,7 @@ export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
 
 /** The causes that are still there when every step has worked: no step acts on one of their subjects. */
 export const causesLeft = (cluster: Cluster, { steps }: RolloutPlan): readonly Finding[] => {
-  const touched = new Set(
+  const repairedSubjects = new Set(
     steps.flatMap(({ plan: { target, units, takesAlong, starts } }) => [
       targetName(target),
       ...[...units, ...takesAlong, ...starts].flatMap((unit) => {
@@ -77,6 +80,6 @@ export const causesLeft = (cluster: Cluster, { steps }: RolloutPlan): readonly F
   );
   return cluster.causes.filter(
     ({ verdict, subjects }) =>
-      verdict !== 'starting' && !subjects.every((one) => touched.has(subjectName(one))),
+      verdict !== 'starting' && !subjects.every((subject) => repairedSubjects.has(subjectName(subject))),
   );
 };

@@ -91,7 +91,7 @@ const isSameServiceAs = (
  * Returns the units that are down on other nodes: those that unfinished actions interrupt, and the peers of `units`
  * that systemd is starting or stopping for any other reason.
  */
-const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
+const unitsDownElsewhere = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
   const unitsByNode = new Map<NodeName, readonly UnitName[]>();
   const add = (node: NodeName, names: readonly UnitName[]): void => {
     if (names.length > 0) unitsByNode.set(node, [...(unitsByNode.get(node) ?? []), ...names]);
@@ -99,32 +99,32 @@ const downElsewhere = (scope: ForecastScope, units: readonly UnitName[]): Stoppe
   for (const action of actionsElsewhere(scope))
     add(action.plan.target.node, interruptedUnits(action.plan.changes));
   for (const [node, snapshot] of scope.cluster.facts.units) {
-    const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
-    const changing = (fresh?.units ?? []).filter(isChanging).map(({ unit }) => unit);
-    const related = changing.filter((unit) => isSameServiceAs(scope, units, unit, node));
-    add(node, related);
+    const freshSnapshot = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
+    const changingUnits = (freshSnapshot?.units ?? []).filter(isChanging).map(({ unit }) => unit);
+    const peerUnits = changingUnits.filter((unit) => isSameServiceAs(scope, units, unit, node));
+    add(node, peerUnits);
   }
   return unitsByNode;
 };
 
 /** Returns all units that are down while the action interrupts `units`, by node. */
-const downDuring = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
-  const stopped = scope.stoppedBefore.flatMap(({ changes }) => interruptedUnits(changes));
-  return new Map([...downElsewhere(scope, units), [scope.node, [...units, ...stopped]]]);
+const unitsDownDuring = (scope: ForecastScope, units: readonly UnitName[]): StoppedUnitsByNode => {
+  const stoppedUnits = scope.stoppedBefore.flatMap(({ changes }) => interruptedUnits(changes));
+  return new Map([...unitsDownElsewhere(scope, units), [scope.node, [...units, ...stoppedUnits]]]);
 };
 
 /** Returns a test of whether an instance is down while the action interrupts `units` on its own node. */
 export const downMeanwhile = (scope: ForecastScope, units: readonly UnitName[]) => {
-  const down = downDuring(scope, units);
+  const unitsByNode = unitsDownDuring(scope, units);
   return (service: Service, node: NodeName): boolean =>
-    isOut(scope.cluster, service, node, down.get(node) ?? []);
+    isOut(scope.cluster, service, node, unitsByNode.get(node) ?? []);
 };
 
 const membersWithRoles = (cluster: ClusterHealth, service: Service): readonly InstanceState[] =>
   withRoles(service, membersOf(cluster, service.name));
 
 /** Returns the members whose votes count: those that lead or follow. While there are none, candidates count instead. */
-const countedMembers = (cluster: Cluster, service: Service): readonly InstanceState[] => {
+const currentVoters = (cluster: Cluster, service: Service): readonly InstanceState[] => {
   const members = membersWithRoles(cluster, service);
   return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
 };
@@ -132,9 +132,9 @@ const countedMembers = (cluster: Cluster, service: Service): readonly InstanceSt
 /** Whether the group has the vote of this node's member now; undefined without data. */
 export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
   const members = membersWithRoles(cluster, service);
-  const own = members.find((member) => member.node === node);
+  const targetMember = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
-  if (own === undefined || quorum === undefined) return undefined;
+  if (targetMember === undefined || quorum === undefined) return undefined;
   // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
   // the rest.
   const mayVote = (member: InstanceState): boolean =>
@@ -142,13 +142,13 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   const activeVoters = members.filter(leadsOrFollows).length;
   const mayBeHidden =
     activeVoters > 0 && activeVoters < quorum.needed && members.filter(mayVote).length >= quorum.needed;
-  if (mayBeHidden && mayVote(own)) return undefined;
+  if (mayBeHidden && mayVote(targetMember)) return undefined;
   // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
-  const isAssumed = cluster.instances.get(own.id)?.raft === undefined;
-  if (leadsOrFollows(own)) return !isAssumed || quorum.standing !== 'lost';
+  const isAssumed = cluster.instances.get(targetMember.id)?.raft === undefined;
+  if (leadsOrFollows(targetMember)) return !isAssumed || quorum.standing !== 'lost';
   // A candidate's vote counts while an election that can succeed is under way.
-  if (isVoting(own)) return quorum.standing === 'held' && activeVoters < quorum.needed;
-  return isVoter(own) && own.verdict === 'unknown' ? undefined : false;
+  if (isVoting(targetMember)) return quorum.standing === 'held' && activeVoters < quorum.needed;
+  return isVoter(targetMember) && targetMember.verdict === 'unknown' ? undefined : false;
 };
 
 /** Whether a check can distinguish a working member from a leaderless one. An open port or a member list cannot. */
@@ -172,37 +172,62 @@ export const hasSilentPort = ({ checks }: InstanceState): boolean =>
   checks.some(({ verdict }) => verdict === 'failing');
 
 /**
- * Returns why the `remaining` members may be too few although they seem to be enough, for example because an
+ * Returns why the `remainingVoters` members may be too few although they seem to be enough, for example because an
  * unreachable node may be a member too. Undefined if they are enough even in the worst case.
  */
 export const doubtAbout = (
   cluster: Cluster,
   service: Service,
   { expected, needed, members }: QuorumState,
-  remaining: readonly InstanceState[],
+  remainingVoters: readonly InstanceState[],
 ): string | undefined => {
   const needsMajority = service.quorum?.votes === undefined;
   if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
-  const unhealthy = remaining
+  const unhealthyNodes = remainingVoters
     .filter((member) => isUnhealthyFollower(service, member) || hasSilentPort(member))
     .map(({ node }) => node);
-  const certainVotes = remaining.length - unhealthy.length;
-  if (unhealthy.length > 0 && certainVotes < needed)
-    return `${onNodes(unhealthy, 0)} may not vote while unhealthy`;
-  const all = membersOf(cluster, service.name);
+  const certainVotes = remainingVoters.length - unhealthyNodes.length;
+  if (unhealthyNodes.length > 0 && certainVotes < needed)
+    return `${onNodes(unhealthyNodes, 0)} may not vote while unhealthy`;
+  const allMembers = membersOf(cluster, service.name);
   // A member goes on calling itself a follower for a while after it was cut off.
-  const cutOff = all.flatMap(({ node, reason }) =>
+  const isolatedNodes = allMembers.flatMap(({ node, reason }) =>
     reason?.kind === 'unheard' && reason.from.some((from) => members.includes(from)) ? [node] : [],
   );
-  if (cutOff.length > 0) return `${onNodes(cutOff, 0)} cannot be reached by all members`;
-  if (!needsMajority || all.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
-  if (all.filter(({ raft }) => raft === 'follower').length === members.length)
+  if (isolatedNodes.length > 0) return `${onNodes(isolatedNodes, 0)} cannot be reached by all members`;
+  if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
+  if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
-  const unread = unreadNodes(cluster);
-  return unread.length > 0 && certainVotes < votesNeeded(expected + unread.length)
-    ? `it may have members on ${onNodes(unread, 0)}, which gave no answer`
+  const silentNodes = unreadNodes(cluster);
+  return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)
+    ? `it may have members on ${onNodes(silentNodes, 0)}, which gave no answer`
     : undefined;
 };
+
+/** Whether the member on the action's node adds a vote to those that the group has during the action. */
+const votesAfterwards = (
+  { cluster, node }: ForecastScope,
+  service: Service,
+  transition: Transition,
+  hasVote: boolean | undefined,
+): boolean => {
+  const member = cluster.instances.get(instanceId(service.name, node));
+  if (member !== undefined && !isVoter(member)) return false;
+  return transition === 'start' ? hasVote !== true : !leavesDown(transition);
+};
+
+/** Returns the other nodes on which one of the `voters` is being stopped or restarted. */
+const votersDownElsewhere = (
+  scope: ForecastScope,
+  service: Service,
+  voters: readonly InstanceState[],
+): NodeName[] =>
+  [...unitsDownElsewhere(scope, unitNames(service))]
+    .filter(
+      ([node, units]) =>
+        isOut(scope.cluster, service, node, units) && voters.some((member) => member.node === node),
+    )
+    .map(([node]) => node);
 
 /** Returns the service's votes now, during the action and after it; nothing if the service has no quorum. */
 const quorumForecast = (
@@ -211,40 +236,34 @@ const quorumForecast = (
   transition: Transition,
   consequences: Consequences,
 ): QuorumForecast[] => {
-  const known = scope.cluster.services.get(service.name)?.quorum;
-  if (known === undefined) return [];
-  const { expected, needed } = known;
-  const counted = countedMembers(scope.cluster, service);
-  const answering = membersWithRoles(consequences.during, service).filter(isVoting);
-  const remaining = counted.filter(({ node }) => answering.some((one) => one.node === node));
-  const [now, during] = [counted.length, remaining.length];
+  const quorumState = scope.cluster.services.get(service.name)?.quorum;
+  if (quorumState === undefined) return [];
+  const { expected, needed } = quorumState;
+  const voters = currentVoters(scope.cluster, service);
+  const votersDuring = membersWithRoles(consequences.during, service).filter(isVoting);
+  const remainingVoters = voters.filter(({ node }) => votersDuring.some((one) => one.node === node));
+  const [votesNow, votesDuring] = [voters.length, remainingVoters.length];
   const hasVote = holdsVote(scope.cluster, service, scope.node);
   // A unit that is started has a vote afterwards, but not yet during the action.
-  const own = scope.cluster.instances.get(instanceId(service.name, scope.node));
-  const gains =
-    (own === undefined || isVoter(own)) &&
-    (transition !== 'start' ? !leavesDown(transition) : hasVote !== true);
-  const after = gains ? Math.min(expected, during + 1) : during;
-  const away = [...downElsewhere(scope, unitNames(service))].flatMap(([node, units]) =>
-    isOut(scope.cluster, service, node, units) && counted.some((member) => member.node === node)
-      ? [node]
-      : [],
-  );
-  const doubt =
+  const votesAfter = votesAfterwards(scope, service, transition, hasVote)
+    ? Math.min(expected, votesDuring + 1)
+    : votesDuring;
+  const restartingNodes = votersDownElsewhere(scope, service, voters);
+  const uncertainty =
     transition !== 'start' && hasVote !== false
-      ? doubtAbout(scope.cluster, service, known, remaining)
+      ? doubtAbout(scope.cluster, service, quorumState, remainingVoters)
       : undefined;
   return [
     {
       service: service.name,
       expected,
       needed,
-      now,
-      during,
-      after,
-      breaks: (transition !== 'start' ? during : after) < needed,
-      ...(away.length === 0 ? {} : { away }),
-      ...(doubt !== undefined && { doubt }),
+      now: votesNow,
+      during: votesDuring,
+      after: votesAfter,
+      breaks: (transition !== 'start' ? votesDuring : votesAfter) < needed,
+      ...(restartingNodes.length === 0 ? {} : { away: restartingNodes }),
+      ...(uncertainty !== undefined && { doubt: uncertainty }),
     },
   ];
 };
@@ -263,9 +282,9 @@ const newlyWorse = (
 ): readonly CapabilityState[] => {
   // After a restart the redundancy returns; after a stop it does not, so only then does its loss count.
   const isWorsening = leavesDown(transition) ? isReduced : isWorsened;
-  const worse = new Set(changes.filter(isWorsening).map(({ id }) => id));
+  const worsenedIds = new Set(changes.filter(isWorsening).map(({ id }) => id));
   return during.map((state) =>
-    worse.has(state.id) ? state : { ...state, state: 'works', because: [], causes: [] },
+    worsenedIds.has(state.id) ? state : { ...state, state: 'works', because: [], causes: [] },
   );
 };
 
@@ -276,18 +295,20 @@ const userImpactOf = (transition: Transition, consequences: Consequences): reado
   const capabilities = newlyWorse(transition, consequences.capabilities, during.capabilities);
   const effects = newlyWorse(transition, consequences.effects, judgeEffects(during));
   const sentences = newEffects(consequences);
-  const isNoticed = sentences.length > 0 || consequences.capabilities.some(isWorsened);
+  const affectsUsers = sentences.length > 0 || consequences.capabilities.some(isWorsened);
   // While users lose something, it does not matter what one more failure would do.
-  const states = isNoticed ? capabilities : [...capabilities, ...effects];
-  const line =
-    isNoticed && !consequences.capabilities.some(isWorsened)
+  const states = affectsUsers ? capabilities : [...capabilities, ...effects];
+  const summary =
+    affectsUsers && !consequences.capabilities.some(isWorsened)
       ? undefined
       : capabilitiesText(topology, states, unreachable.length === 0, topologyLossText(during, capabilities));
-  const doubt = unknownImpactText(topology, consequences);
+  const unknownImpact = unknownImpactText(topology, consequences);
   // The confirmation takes an empty list for "no new user impact".
-  if (line === undefined)
-    return sentences.length > 0 || doubt === undefined ? sentences : [asSentence(`${doubt}.`)];
-  return [isNoticed || doubt !== undefined ? line : noImpactYetText(line), ...sentences];
+  if (summary === undefined)
+    return sentences.length > 0 || unknownImpact === undefined
+      ? sentences
+      : [asSentence(`${unknownImpact}.`)];
+  return [affectsUsers || unknownImpact !== undefined ? summary : noImpactYetText(summary), ...sentences];
 };
 
 const isNewlyLost = ({ before, during }: CapabilityChange): boolean =>
@@ -297,14 +318,14 @@ const mayServe = (instance: InstanceState): boolean =>
   instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance));
 
 /** Returns the services that lose their last healthy instance, or the last one that serves at all. */
-const lastInstances = (
+const servicesLosingLastInstance = (
   { cluster, repairedBefore }: ForecastScope,
   { touched, during }: Consequences,
 ): readonly ServiceName[] =>
   touched.filter((name) => {
     const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
     const members = membersOf(cluster, name);
-    const isRepairedFirst = members.some((one) => repairedBefore.has(one.id) && !canTakeOver(one));
+    const isRepairedFirst = members.some((member) => repairedBefore.has(member.id) && !canTakeOver(member));
     if (standing !== 'held' || isRepairedFirst) return false;
     return [canTakeOver, mayServe].some(
       (works) => members.some(works) && !membersOf(during, name).some(works),
@@ -329,12 +350,10 @@ const riskOf = (
 ): Risk | undefined => {
   const { capabilities, effects } = consequences;
   const { services } = scope.cluster;
-  if (
-    instancesWith(scope.cluster, scope.node, units).some(
-      ({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0,
-    )
-  )
-    return { kind: 'split' };
+  const hasSplitBrain = instancesWith(scope.cluster, scope.node, units).some(
+    ({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0,
+  );
+  if (hasSplitBrain) return { kind: 'split' };
   // A member without a vote takes none away: restarting it is how a lost quorum is repaired.
   const takesVote = (name: ServiceName): boolean => {
     const service = serviceByName(scope.cluster.topology, name);
@@ -349,14 +368,14 @@ const riskOf = (
   ];
   if (titles.length > 0) return { kind: 'capability', titles };
   if (units.some((unit) => isLiveSystemUnit(scope, unit))) return { kind: 'system' };
-  const last = lastInstances(scope, consequences);
-  if (last.length > 0) return { kind: 'last-instance', titles: last };
+  const lostServices = servicesLosingLastInstance(scope, consequences);
+  if (lostServices.length > 0) return { kind: 'last-instance', titles: lostServices };
   if (!leavesDown(transition)) return undefined;
   const losingVotes = quorum.filter(({ now, during }) => during < now);
   if (losingVotes.some(({ breaks }) => breaks)) return { kind: 'quorum' };
-  return losingVotes.length > 0 || [...capabilities, ...effects].some(isReduced)
-    ? { kind: transition === 'kill' ? 'may-stay-down' : 'stays-down' }
-    : undefined;
+  const reducesRedundancy = losingVotes.length > 0 || [...capabilities, ...effects].some(isReduced);
+  if (!reducesRedundancy) return undefined;
+  return { kind: transition === 'kill' ? 'may-stay-down' : 'stays-down' };
 };
 
 /** Forecasts votes, user impact and risk while `units` are down on the node or, for a start, once they are up. */
@@ -366,39 +385,46 @@ const forecastCosts = (
   units: readonly UnitName[],
 ): ActionCosts => {
   if (units.length === 0) return { quorum: [], users: [] };
-  const consequences = forecastStop(scope.cluster, downDuring(scope, transition !== 'start' ? units : []));
-  const { cluster, node } = scope;
-  const affected = topologyAt(cluster, node).services.filter((one) =>
-    units.some((unit) => hasUnit(one, unit)),
+  const consequences = forecastStop(
+    scope.cluster,
+    unitsDownDuring(scope, transition !== 'start' ? units : []),
   );
-  const partlyWatched = affected.filter(({ name }) => hasUnseenPeers(cluster, name));
-  const quorum = affected.flatMap((one) =>
-    partlyWatched.includes(one) ? [] : quorumForecast(scope, one, transition, consequences),
+  const { cluster, node } = scope;
+  const affectedServices = topologyAt(cluster, node).services.filter((service) =>
+    units.some((unit) => hasUnit(service, unit)),
+  );
+  const partlyWatched = affectedServices.filter(({ name }) => hasUnseenPeers(cluster, name));
+  const quorum = affectedServices.flatMap((service) =>
+    partlyWatched.includes(service) ? [] : quorumForecast(scope, service, transition, consequences),
   );
   if (transition === 'start') return { quorum, users: [] };
-  const names = partlyWatched.flatMap(({ name }) =>
+  const uncertainServices = partlyWatched.flatMap(({ name }) =>
     membersOf(cluster, name).some(({ unit }) => !unit || !isOutOfService(unit)) ? name : [],
   );
-  if (names.length === 0)
+  if (uncertainServices.length === 0)
     return {
       quorum,
       users: userImpactOf(transition, consequences),
       risk: riskOf(scope, transition, quorum, consequences, units),
     };
-  const rest = units.filter((unit) => !partlyWatched.some((one) => hasUnit(one, unit)));
-  const doubt = `Not known: no other member of ${sentenceList(names, 'or')} is watched.`;
+  const fullyWatchedUnits = units.filter((unit) => !partlyWatched.some((service) => hasUnit(service, unit)));
+  const unknownImpact = `Not known: no other member of ${sentenceList(uncertainServices, 'or')} is watched.`;
   return {
     quorum,
-    users: [doubt, ...forecastCosts(scope, transition, rest).users],
+    users: [unknownImpact, ...forecastCosts(scope, transition, fullyWatchedUnits).users],
     risk: { kind: 'unknown-votes' },
   };
 };
 
 /** Adds to the costs of an action those of the units that it leaves stopped. */
-const withStopped = (costs: ActionCosts, stopped: ActionCosts): ActionCosts => ({
-  quorum: [...new Map([...costs.quorum, ...stopped.quorum].map((one) => [one.service, one])).values()],
-  users: [...new Set([...costs.users, ...stopped.users])],
-  risk: highestOf([costs.risk, stopped.risk]),
+const withStopCosts = (costs: ActionCosts, stopCosts: ActionCosts): ActionCosts => ({
+  quorum: [
+    ...new Map(
+      [...costs.quorum, ...stopCosts.quorum].map((forecast) => [forecast.service, forecast]),
+    ).values(),
+  ],
+  users: [...new Set([...costs.users, ...stopCosts.users])],
+  risk: highestOf([costs.risk, stopCosts.risk]),
 });
 
 /** Returns the restarts of the units that would not start again, and of those that require such a unit. */
@@ -422,7 +448,7 @@ export const forecastChanges = (scope: ForecastScope, changes: readonly PlannedC
   const costs = isRequestedStart
     ? forecastCosts(scope, 'start', changedUnits(starts))
     : forecastCosts(scope, 'restart', changedUnits(restarts));
-  const ends = [...changesOfKind(changes, 'stop', 'kill'), ...failingRestarts(scope, restarts)];
-  const transition = ends.some(({ kind }) => kind === 'kill') ? 'kill' : 'stop';
-  return withStopped(costs, forecastCosts(scope, transition, changedUnits(ends)));
+  const permanentStops = [...changesOfKind(changes, 'stop', 'kill'), ...failingRestarts(scope, restarts)];
+  const transition = permanentStops.some(({ kind }) => kind === 'kill') ? 'kill' : 'stop';
+  return withStopCosts(costs, forecastCosts(scope, transition, changedUnits(permanentStops)));
 };

@@ -39,12 +39,25 @@ const unmetRequirements = ({ topology, known, cluster, units, snapshot }: GuardI
   const [unit = ''] = units;
   if (known === undefined || snapshot === undefined) return [];
   const { rawEntries } = readNode(cluster, known);
-  return requirementsOf(topology, unit).flatMap((required) => {
-    const entry = rawEntries.find((one) => one.unit === required);
+  return requirementsOf(topology, unit).flatMap((requiredUnit) => {
+    const entry = rawEntries.find((one) => one.unit === requiredUnit);
     if (entry === undefined || entry.state === 'done') return [];
     const detail = entry.words === '' ? '' : `: ${entry.words}`;
     return [`${entry.name} on ${known.name} is not up${detail}`];
   });
+};
+
+/** Refuses a verb that does not apply to the present state of one service or first-boot step. */
+const unitStateRefusals = (input: GuardInput): string[] => {
+  const { verb, target, cluster } = input;
+  const [unit = ''] = input.units;
+  const facts = newestFacts(input, unit);
+  if (facts === undefined) return [];
+  // A step that may hang can be ended by a new run. That is never proved safe, so the operator must type its name.
+  const mayHang = verb === 'rerun' && stepOn(cluster, target.node, unit)?.state === 'late';
+  const allowedOrReason = mayHang || eligibility(input, facts);
+  if (allowedOrReason !== true) return [allowedOrReason];
+  return verb === 'rerun' ? unmetRequirements(input) : [];
 };
 
 /** Refuses a verb that does not apply to the present state of its target. */
@@ -52,7 +65,7 @@ const verbRefusals = (input: GuardInput): string[] => {
   const { verb, target, units, starts, leftDown, snapshot } = input;
   if (isAdHoc(input.own)) return [];
   if (input.own !== undefined) {
-    // The result of a user-defined command is verified against the units and the boot id from before it.
+    // The result of a custom command is verified against the units and the boot id from before it.
     const isKnown = (input.own.reboots ? snapshot?.bootId : snapshot) !== undefined;
     return isKnown ? [] : [`no data from systemd on ${target.node} yet`];
   }
@@ -62,46 +75,51 @@ const verbRefusals = (input: GuardInput): string[] => {
   if (snapshot === undefined && !needsNoSnapshot) return [`no data from systemd on ${target.node} yet`];
   if (target.kind === 'node') {
     // Units that the verb does not apply to are left out, so a node is refused only if there is nothing at all to do.
-    const answer = nodeEligibility(verb, target.node, verb === 'bring-up' ? starts : units, leftDown);
-    return answer === true ? [] : [answer];
+    const allowedOrReason = nodeEligibility(
+      verb,
+      target.node,
+      verb === 'bring-up' ? starts : units,
+      leftDown,
+    );
+    return allowedOrReason === true ? [] : [allowedOrReason];
   }
-  const facts = newestFacts(input, units[0] ?? '');
-  // A step that may hang can be ended by a new run. That is never proved safe, so it needs the name.
-  const mayHang = verb === 'rerun' && stepOn(input.cluster, target.node, units[0] ?? '')?.state === 'late';
-  const answer = facts === undefined || mayHang || eligibility(input, facts);
-  if (answer !== true) return [answer];
-  return verb === 'rerun' && facts !== undefined ? unmetRequirements(input) : [];
+  return unitStateRefusals(input);
 };
 
 /** Refuses a node that ssh does not reach, or whose systemd does not answer. */
-const linkRefusal = ({ verb, own }: GuardInput, node: NodeName, link: LinkState): string[] => {
+const sshRefusal = ({ verb, own }: GuardInput, node: NodeName, sshState: LinkState): string[] => {
   // A start of the boot target needs no data, and is what brings systemd's bus back.
   const needsOnlySsh = verb === 'bring-up' || isAdHoc(own);
-  if (link.state === 'up' || (needsOnlySsh && isSystemdSilent(link))) return [];
-  if (link.state === 'none') return [`there is no ssh connection to ${node} yet`];
+  if (sshState.state === 'up' || (needsOnlySsh && isSystemdSilent(sshState))) return [];
+  if (sshState.state === 'none') return [`there is no ssh connection to ${node} yet`];
   // During a new attempt, the failure of the previous one is the useful reason.
-  const failure = link.state === 'connecting' ? link.after : link.failure;
+  const failure = sshState.state === 'connecting' ? sshState.after : sshState.failure;
   if (failure === undefined) return [`ssh to ${node} is still connecting`];
-  const isSilent = link.state === 'failed' && isSystemdSilent(link);
+  const isSilent = sshState.state === 'failed' && isSystemdSilent(sshState);
   return [
     `${isSilent ? 'no data from systemd on' : 'no ssh to'} ${node}: ${failure.detail} – ${failure.remedy}`,
   ];
 };
 
 /** Refuses a target that does not exist on the node. */
-const unknownTargetRefusal = (topology: Topology, target: ActionTarget, known: ClusterNode): string[] => {
+const unknownTargetRefusal = (
+  topology: Topology,
+  target: ActionTarget,
+  clusterNode: ClusterNode,
+): string[] => {
   switch (target.kind) {
     case 'node':
       return [];
     case 'instance':
-      return serviceByName(topology, target.service) !== undefined && known.services.includes(target.service)
+      return serviceByName(topology, target.service) !== undefined &&
+        clusterNode.services.includes(target.service)
         ? []
-        : [`${target.service} does not run on ${known.name}`];
+        : [`${target.service} does not run on ${clusterNode.name}`];
     case 'step': {
       const step = stepByName(topology, target.step);
-      return step !== undefined && runsOn(step, known)
+      return step !== undefined && runsOn(step, clusterNode)
         ? []
-        : [`${target.step} is not a first-boot step of ${known.name}`];
+        : [`${target.step} is not a first-boot step of ${clusterNode.name}`];
     }
   }
 };
@@ -109,12 +127,12 @@ const unknownTargetRefusal = (topology: Topology, target: ActionTarget, known: C
 /** Refuses a verb that does not apply to this kind of target, and names the one that does. */
 const kindRefusal = ({ verb, target }: GuardInput): string[] => {
   const { targets } = verbs[verb];
-  const why = {
+  const reasonByKind = {
     step: `is a first-boot step${verb === 'restart' ? ': rerun it instead' : ` and runs once: ${verb} does not apply`}`,
     node: `is a whole node: ${verb} works on one service${targets.includes('step') ? ' or step' : ''}`,
     instance: `is one service: ${verb} works on a whole node`,
   };
-  return targets.includes(target.kind) ? [] : [`${targetPhrase(target)} ${why[target.kind]}`];
+  return targets.includes(target.kind) ? [] : [`${targetPhrase(target)} ${reasonByKind[target.kind]}`];
 };
 
 /** Refuses units that systemctl cannot act on: missing, masked, or known only by a name pattern. */
@@ -154,10 +172,10 @@ const transactionRefusal = (input: GuardInput): string[] => {
         ? [`${unit} on ${target.node}: ${fault.words} – ${fault.advice(unit)}`]
         : [];
     });
-  const own = [...units, ...takesAlong];
+  const transactionUnits = [...units, ...takesAlong];
   return [
-    ...(interrupts ? loadFaults(own, 'frozen') : []),
-    ...(needsHealth ? loadFaults(own, 'bad-setting', 'error') : []),
+    ...(interrupts ? loadFaults(transactionUnits, 'frozen') : []),
+    ...(needsHealth ? loadFaults(transactionUnits, 'bad-setting', 'error') : []),
     ...(needsHealth ? loadFaults(requiredUnits(input), 'bad-setting', 'error', 'masked') : []),
   ];
 };
@@ -165,15 +183,16 @@ const transactionRefusal = (input: GuardInput): string[] => {
 /** Refuses an action that conflicts with a systemd job that is already queued or running for a unit it names. */
 const pendingRefusal = (input: GuardInput): string[] => {
   const { pending, units, verb, target } = input;
-  const own = pending.filter(({ unit }) => units.includes(unit));
-  return own.flatMap((job) => {
+  const jobsOfNamedUnits = pending.filter(({ unit }) => units.includes(unit));
+  return jobsOfNamedUnits.flatMap((job) => {
     const facts = newestFacts(input, job.unit);
     // Jobs of automatic restarts do not count: they come and go, and the operator must be able to end the loop.
     const isAutomaticRestart = facts !== undefined && isFailing(facts);
     const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
     const isStart = (job.type ?? 'start') === 'start';
-    const collides =
-      !isAutomaticRestart && (verb === 'restart' ? isWaiting || !isStart : verb === 'stop' && !isStart);
+    const blocksRestart = verb === 'restart' && (isWaiting || !isStart);
+    const blocksStop = verb === 'stop' && !isStart;
+    const collides = !isAutomaticRestart && (blocksRestart || blocksStop);
     return collides ? [`${pendingText(job)} on ${target.node}: wait until it ends`] : [];
   });
 };
@@ -186,35 +205,35 @@ export const refusalsFor = (input: GuardInput): string[] => {
   const { topology, known, cluster, target, running } = input;
   const { node } = target;
   if (known === undefined) return [`there is no node ${node}`];
-  const invalid = [...unknownTargetRefusal(topology, target, known), ...kindRefusal(input)];
-  if (invalid.length > 0) return invalid;
+  const targetRefusals = [...unknownTargetRefusal(topology, target, known), ...kindRefusal(input)];
+  if (targetRefusals.length > 0) return targetRefusals;
   if (known.ssh === undefined) return [`ssh to ${node} is not configured`];
 
   const state = cluster.nodes.get(node);
-  const link: LinkState = state?.link ?? { state: 'none' };
-  const unreachable = state?.reachable === false && !isConnected(link);
-  // An action whose result is only being watched does not block a new one, which waits for it or runs beside it.
+  const sshState: LinkState = state?.link ?? { state: 'none' };
+  const isUnreachable = state?.reachable === false && !isConnected(sshState);
+  // An action whose result is only being watched does not block a new one, which waits for it or runs in parallel.
   // Actions of other consoles are shown, but are no reason to refuse: their console may be gone and never end them.
-  const sending = running.find(
+  const sendingAction = running.find(
     (action) =>
       action.plan.target.node === node &&
       action.phase !== 'done' &&
       action.from === undefined &&
       !isIdleAction(action),
   );
-  // systemd is not asked to run a user-defined command, which may be the remedy for such a unit.
+  // systemd is not asked to run a custom command, which may be the remedy for such a unit.
   const namesUnits = !input.own && !verbs[input.verb].namesNothing;
   const unitRefusals = namesUnits ? [...unitRefusal(input), ...transactionRefusal(input)] : [];
-  const linkRefusals = linkRefusal(input, node, link);
+  const sshRefusals = sshRefusal(input, node, sshState);
   return [
-    ...(unreachable ? [`${node} is unreachable`] : []),
-    ...linkRefusals,
+    ...(isUnreachable ? [`${node} is unreachable`] : []),
+    ...sshRefusals,
     ...unitRefusals,
     // While ssh is down, conclusions from the old snapshot would only repeat that the node is out of reach.
-    ...(unitRefusals.length + linkRefusals.length > 0
+    ...(unitRefusals.length + sshRefusals.length > 0
       ? []
       : [...verbRefusals(input), ...pendingRefusal(input)]),
-    ...(linkRefusals.length > 0 ? [] : rightsRefusals(node, input.rights, input.commands)),
-    ...(sending === undefined ? [] : [`${actionName(sending.plan)} is still running`]),
+    ...(sshRefusals.length > 0 ? [] : rightsRefusals(node, input.rights, input.commands)),
+    ...(sendingAction === undefined ? [] : [`${actionName(sendingAction.plan)} is still running`]),
   ];
 };

@@ -60,13 +60,13 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
     const replicas = members.filter((member) => member !== targetMember && member.raft !== 'leader');
     const isDown = targetMember?.unit !== undefined && !isUp(targetMember.unit);
     if (!mayLead || isDown || replicas.length === 0) return [];
-    const loss = `writes that only ${input.node} has may be lost`;
-    if (targetMember.raft !== 'leader') return `${name} on ${input.node} may be the primary: ${loss}`;
+    const lossWarning = `writes that only ${input.node} has may be lost`;
+    if (targetMember.raft !== 'leader') return `${name} on ${input.node} may be the primary: ${lossWarning}`;
     if (replicas.some(({ replica }) => replica?.standing !== 'current'))
-      return `a replica of ${name} is not known to be up to date: ${loss}`;
+      return `a replica of ${name} is not known to be up to date: ${lossWarning}`;
     // Only an orderly stop sends the last writes to the replicas.
     return interrupts(changesOfKind(changes, 'kill'), service)
-      ? `the primary of ${name} has no time to update its replicas: ${loss}`
+      ? `the primary of ${name} has no time to update its replicas: ${lossWarning}`
       : [];
   });
 };
@@ -74,10 +74,10 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
 /** Warns of each member of a replicated group that the action starts, unless that start is proved to lose no data. */
 export const promotionHazards = ({ cluster, node, changes }: ChangeSet): readonly string[] => [
   ...instancesWith(cluster, node, startedUnits(changes)).flatMap(
-    (one) => promotionHazard(cluster, one) ?? [],
+    (instance) => promotionHazard(cluster, instance) ?? [],
   ),
   ...instancesWith(cluster, node, changedUnits(changesOfKind(changes, 'thaw'))).flatMap(
-    (one) => thawHazard(cluster, one) ?? [],
+    (instance) => thawHazard(cluster, instance) ?? [],
   ),
 ];
 
@@ -105,12 +105,12 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
         ({ phase, plan }) =>
           phase !== 'done' && plan.target.node === node && interrupts(plan.changes, service),
       );
-    const healthyOthers = members.filter(
-      (one) => one !== targetMember && canTakeOver(one) && !isInterrupted(one),
+    const healthyPeerCount = members.filter(
+      (member) => member !== targetMember && canTakeOver(member) && !isInterrupted(member),
     ).length;
     const isDispensable =
-      2 * healthyOthers > members.length || targetMember.verdict === 'down' || members.length === 1;
-    if (healthyOthers === members.length - 1 && isDispensable) return [];
+      2 * healthyPeerCount > members.length || targetMember.verdict === 'down' || members.length === 1;
+    if (healthyPeerCount === members.length - 1 && isDispensable) return [];
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };
@@ -125,8 +125,8 @@ const lostLockHazards = (input: HazardInput): readonly string[] => {
     const { name, needs, mayNeed = [] } = service;
     if (!isAsync(service) || !cluster.services.get(name)?.quorum?.leader) return [];
     return [...needs, ...mayNeed]
-      .filter((one) => cluster.services.get(one)?.quorum?.standing === 'lost')
-      .map((one) => `${name} runs without ${one}: it may lose its primary if any member stops`);
+      .filter((dependency) => cluster.services.get(dependency)?.quorum?.standing === 'lost')
+      .map((dependency) => `${name} runs without ${dependency}: it may lose its primary if any member stops`);
   });
 };
 
@@ -137,8 +137,9 @@ export const untriedFiles = (
 ): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
   changesOfKind(changes, 'restart').flatMap(({ node, unit }) => {
     const manifest = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit);
-    const now = unitOn(cluster, node, unit);
-    if (manifest === undefined || !isUp(now) || now?.invocation !== manifest.invocation) return [];
+    const unitFacts = unitOn(cluster, node, unit);
+    if (manifest === undefined || !isUp(unitFacts) || unitFacts?.invocation !== manifest.invocation)
+      return [];
     const paths = manifest.parts.flatMap(({ path, isNewer }) => (isNewer ? path : []));
     return paths.length > 0 ? { unit, paths } : [];
   });
@@ -163,16 +164,16 @@ const isNeededOnNode = ({ topology, known, changes }: ChangeSet, service: Servic
  * Warns of a restart with changed files, which may fail, unless enough other instances work and
  * nothing on the node needs this one.
  */
-const untriedFileHazards = (input: ChangeSet): readonly string[] => {
+const changedFileHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, topology, node, changes } = input;
   return untriedFiles(cluster, changes).flatMap(({ unit }) => {
     const service = serviceByUnit(topology, unit);
     if (service === undefined) return [];
-    const working = membersOf(cluster, service.name).filter(canTakeOver);
+    const workingMembers = membersOf(cluster, service.name).filter(canTakeOver);
     // A new file may be the repair of an instance that does not work.
-    if (!working.some((one) => one.node === node)) return [];
+    if (!workingMembers.some((one) => one.node === node)) return [];
     const needed = cluster.services.get(service.name)?.quorum?.needed ?? 1;
-    return working.length > needed && !isNeededOnNode(input, service)
+    return workingMembers.length > needed && !isNeededOnNode(input, service)
       ? []
       : `${unitLabel(unit)} on ${node} would start with changed files, and no other instance takes over if that fails`;
   });
@@ -192,7 +193,7 @@ const nodeDownHazards = ({ cluster, changes }: ChangeSet): readonly string[] =>
 const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
   changes.flatMap((change) => (change.kind === 'unknown' ? change.description : []));
 
-const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
+const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   failoverHazards,
   promotionHazards,
   lostLockHazards,
@@ -200,7 +201,7 @@ const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   (input) => sideEffectsOf(input).hazards,
   contentHazards,
   probableGroupHazards,
-  untriedFileHazards,
+  changedFileHazards,
   lostInRebootHazards,
   nodeDownHazards,
   unknownChangeHazards,
@@ -208,5 +209,5 @@ const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
 
 /** Returns one sentence for each hazard. An empty list does not prove safety, which `safety.ts` decides. */
 export const hazardsOf = (input: HazardInput): readonly string[] => [
-  ...new Set(FINDERS.flatMap((find) => find(input))),
+  ...new Set(HAZARD_FINDERS.flatMap((find) => find(input))),
 ];

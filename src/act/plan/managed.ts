@@ -22,13 +22,13 @@ const unitHazard = (
 ): readonly string[] => {
   const name = unitLabel(unit.unit);
   const isDown = isDownForGood(unit);
-  // A user-defined command is not known to start what is down.
+  // A custom command is not known to start what is down.
   if (isDown && (origin === 'custom-command' || kind === 'stop' || kind === 'kill')) return [];
-  const placer = placerOf(cluster, node, unit);
-  if (placer !== undefined) {
-    const whoDecides = `${placer.manager} ${placer.isGuess ? 'may decide' : 'decides'} where ${name} runs`;
+  const placement = placerOf(cluster, node, unit);
+  if (placement !== undefined) {
+    const managerText = `${placement.manager} ${placement.isGuess ? 'may decide' : 'decides'} where ${name} runs`;
     return [
-      `${whoDecides}: ${isDown ? 'a start from here may run it twice' : 'it may take this for a failure, and move it'}`,
+      `${managerText}: ${isDown ? 'a start from here may run it twice' : 'it may take this for a failure, and move it'}`,
     ];
   }
   // The boot does not start a static unit by itself, so somebody may have chosen its node.
@@ -55,15 +55,20 @@ const unitHazard = (
  */
 const managerHazards = ({ cluster, snapshot, node, changes }: ChangeSet): readonly string[] =>
   MANAGER_NAMES.flatMap((name) => {
-    const { units: own, restsOn = [], dropIn } = MANAGERS[name];
-    const placed = (snapshot?.units ?? []).filter(
+    const { units: managerUnits, restsOn = [], dropIn } = MANAGERS[name];
+    const managedUnits = (snapshot?.units ?? []).filter(
       (unit) => !isDownForGood(unit) && placerOf(cluster, node, unit)?.manager === name,
     );
     const stopsAnyOf = (names: readonly string[]) =>
       interruptedUnits(changes).some((unit) => names.includes(unit));
-    const runs = runsManager(snapshot, name) ?? (stopsAnyOf(own) || placed.length > 0);
+    const isManagerRunning =
+      runsManager(snapshot, name) ?? (stopsAnyOf(managerUnits) || managedUnits.length > 0);
     // Keepalived mostly moves nothing but an address, and that is its purpose.
-    if (!runs || !stopsAnyOf([...own, ...restsOn]) || (dropIn === undefined && placed.length === 0))
+    if (
+      !isManagerRunning ||
+      !stopsAnyOf([...managerUnits, ...restsOn]) ||
+      (dropIn === undefined && managedUnits.length === 0)
+    )
       return [];
     return [`${name} stops or moves what it runs on ${node}`];
   });

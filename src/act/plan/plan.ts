@@ -6,13 +6,13 @@
 
 import type { Action, ActionRequest, ForeignAction, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
-import { isBuiltInReboot, ownCommandWords } from '../../model/actions/own-command.ts';
+import { isBuiltInReboot, type OwnCommand, ownCommandWords } from '../../model/actions/own-command.ts';
 import { clearable, isLimitedToNamedUnits, isRoot } from '../../model/actions/permissions.ts';
-import { RESUME, SUDO_WORDS, verbCommands, verbs } from '../../model/actions/verbs.ts';
+import { RESUME, SUDO_WORDS, type SudoMode, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { isSystemdSilent, nodeByName } from '../../model/lookup.ts';
-import type { NodeRights } from '../../model/observation.ts';
+import type { NodeRights, UnitFacts } from '../../model/observation.ts';
 import { changedUnits, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { valuesOf } from '../../model/propagation.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
@@ -59,8 +59,8 @@ const foreignActionsOf = (
   const { running = [], target } = input;
   return running.flatMap(({ id, from, plan, phase, startedAtMs }) => {
     if (from === undefined || phase === 'done') return [];
-    const isHere = plan.target.node === target.node;
-    const mayConflict = isHere || (interrupts && verbs[plan.verb].interrupts);
+    const isOnSameNode = plan.target.node === target.node;
+    const mayConflict = isOnSameNode || (interrupts && verbs[plan.verb].interrupts);
     const isShared = [...plan.units, ...plan.takesAlong].some(
       (unit) => units.includes(unit) && isSameService(input.cluster, unit, plan.target.node, target.node),
     );
@@ -72,21 +72,21 @@ const foreignActionsOf = (
 
 /**
  * Returns the units that systemd would not start, because a `Condition…=` is not met. First-boot steps that are not
- * `named` do not count, because their condition usually says that their work is done.
+ * among the `namedUnits` do not count, because their condition usually says that their work is done.
  */
-const skippedIn = (
+const skippedUnits = (
   { cluster, target }: PlanInput,
-  named: readonly UnitName[],
+  namedUnits: readonly UnitName[],
   units: readonly UnitName[],
 ): readonly Skipped[] =>
   units.flatMap((unit) => {
     const condition = cluster.facts.conditions.get(target.node)?.get(unit);
-    const isRelevant = named.includes(unit) || serviceByUnit(cluster.topology, unit) !== undefined;
+    const isRelevant = namedUnits.includes(unit) || serviceByUnit(cluster.topology, unit) !== undefined;
     return condition !== undefined && isRelevant ? [{ unit, condition }] : [];
   });
 
 /**
- * Returns the units that the commands name. A bring-up names each unit beside the boot target, because a start of the
+ * Returns the units that the commands name. A bring-up names each unit as well as the boot target, because a start of the
  * target does not reach the units behind one that is already active.
  */
 const commandUnits = (
@@ -97,50 +97,87 @@ const commandUnits = (
 ) => {
   // While systemd does not answer, it is not known which of the units exist.
   if (verb !== 'bring-up' || isSystemdSilent(cluster.facts.links.get(target.node))) return { names: units };
-  const startable = starts.filter((unit) => valuesOf(settings?.get(unit), 'RefuseManualStart').length === 0);
+  const startableUnits = starts.filter(
+    (unit) => valuesOf(settings?.get(unit), 'RefuseManualStart').length === 0,
+  );
   return isLimitedToNamedUnits(rights, verb)
-    ? { names: units, separately: clearable(rights, startable).flat() }
-    : { names: [...units, ...startable] };
+    ? { names: units, separately: clearable(rights, startableUnits).flat() }
+    : { names: [...units, ...startableUnits] };
+};
+
+/** How the commands of an action get their permissions on the node. */
+type Privileges = {
+  readonly mode: SudoMode;
+  /** What the account may do with the system's systemctl; undefined if that is unknown or irrelevant. */
+  readonly rights?: NodeRights;
+  /** Set for the units of `systemctl --user`. */
+  readonly account?: UnitFacts['account'];
+};
+
+const privilegesFor = (
+  request: PlanInput,
+  context: ActionContext,
+  units: readonly UnitName[],
+): Privileges => {
+  const { cluster, target, own, sudo, sudoAsks } = request;
+  // A custom command runs as it is written, and `systemctl --user` needs no sudo.
+  if (own !== undefined && !isBuiltInReboot(own)) return { mode: 'none' };
+  if (own === undefined && units.some(isUserUnit))
+    return { mode: 'none', account: newestFacts(context, units[0] ?? '')?.account ?? { lingers: false } };
+  const rights = cluster.facts.rights.get(target.node);
+  if (!sudo || isRoot(rights)) return { mode: 'none', rights };
+  return { mode: sudoAsks ? 'asks' : 'silent', rights };
+};
+
+const customCommandArgv = (command: OwnCommand, mode: SudoMode) =>
+  isBuiltInReboot(command) ? [...SUDO_WORDS[mode], ...command.run] : ownCommandWords(command);
+
+/** Whether a signal has stopped the unit's main process, as opposed to systemd's freezer. */
+const isOnlySuspended = (unit: UnitFacts | undefined): boolean =>
+  unit?.isSuspended === true && !unit.isFrozen;
+
+/** Returns the systemctl commands for the verb, including those that clear the start limits first. */
+const systemctlCommands = (
+  context: ActionContext,
+  affected: AffectedUnits,
+  changeSet: ChangeSet,
+  { mode, rights, account }: Privileges,
+) => {
+  const spec = verbs[context.verb];
+  // Targets have no start limit.
+  const startLimitedUnits = spec.needsHealth
+    ? touchedUnits(affected).filter((unit) => !unit.endsWith('.target'))
+    : [];
+  const needsResume =
+    context.verb === 'thaw' && affected.units.every((unit) => isOnlySuspended(newestFacts(context, unit)));
+  return verbCommands(needsResume ? RESUME : spec, {
+    ...commandUnits(context, affected, changeSet, rights),
+    cleared: clearable(rights, startLimitedUnits),
+    sudo: mode,
+    account,
+  });
 };
 
 /** Returns the cheap part of a plan, which needs no forecast: the units, the commands, and the refusals. */
 export const guardedAction = (request: PlanInput) => {
-  const { cluster, verb, target, own, sudo, running = [] } = request;
+  const { cluster, verb, target, own, running = [] } = request;
   const { node } = target;
   const spec = verbs[verb];
-  const known = nodeByName(cluster.inventory, node);
-  const topology = topologyOn(cluster.topology, known);
+  const clusterNode = nodeByName(cluster.inventory, node);
+  const topology = topologyOn(cluster.topology, clusterNode);
   const snapshot = cluster.facts.units.get(node);
-  const context: ActionContext = { verb, target, own, cluster, topology, known, snapshot };
+  const context: ActionContext = { verb, target, own, cluster, topology, known: clusterNode, snapshot };
   const byTopology = affectedUnitsOf(context);
   const changeSet = changeSetOf(context, byTopology);
   const affected = withUnitsToVerify(context, byTopology, changeSet);
   const { effects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
-  const { units } = affected;
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
-  // `systemctl --user` needs no sudo.
-  const isUserScope = own === undefined && units.some(isUserUnit);
-  const isSystemctl = own === undefined || isBuiltInReboot(own);
-  const rights = isUserScope || !isSystemctl ? undefined : cluster.facts.rights.get(node);
-  // Targets have no start limit.
-  const startLimited = startingUnits.filter((unit) => !unit.endsWith('.target'));
-  const account = isUserScope
-    ? (newestFacts(context, units[0] ?? '')?.account ?? { lingers: false })
-    : undefined;
-  const mode =
-    !sudo || isUserScope || !isSystemctl || isRoot(rights) ? 'none' : request.sudoAsks ? 'asks' : 'silent';
-  const isResumed =
-    verb === 'thaw' &&
-    units.every((unit) => newestFacts(context, unit)?.isSuspended && !newestFacts(context, unit)?.isFrozen);
+  const privileges = privilegesFor(request, context, affected.units);
+  const { mode, rights } = privileges;
   const commands = own
-    ? [isSystemctl ? [...SUDO_WORDS[mode], ...own.run] : ownCommandWords(own)]
-    : verbCommands(isResumed ? RESUME : spec, {
-        ...commandUnits(context, affected, changeSet, rights),
-        cleared: clearable(rights, startLimited),
-        sudo: mode,
-        account,
-      });
+    ? [customCommandArgv(own, mode)]
+    : systemctlCommands(context, affected, changeSet, privileges);
   const refusals = [
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
     ...systemdRefusals,
@@ -167,48 +204,56 @@ const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Acti
   return { ...costs, changes, risk: costs.risk ?? residualRisk({ target, changes }) };
 };
 
+/** Returns the ssh command line with which the operator could run the command by hand. */
+const displayedCommandLine = (
+  context: ActionContext,
+  command: readonly string[],
+  mode: SudoMode,
+  ssh: SshLineSettings | undefined,
+): string => {
+  const node = context.known ?? { name: context.target.node };
+  if (mode !== 'asks') return sshCommandLine(node, command, ssh);
+  // An operator types the password on a terminal, which hides it.
+  const interactiveCommand = ['sudo', ...command.slice(command.indexOf('systemctl'))];
+  return sshCommandLine(node, interactiveCommand, { ...ssh, hasTerminal: true });
+};
+
 /** Plans one action. The action may run only if the plan's `refusals` are empty. */
 export const planAction = (request: PlanInput): Plan => {
   const { verb, target, ssh } = request;
-  const { node } = target;
   const spec = verbs[verb];
   const { context, affected, changeSet, effects, allUnits, startingUnits, mode, commands, refusals } =
     guardedAction(request);
-  const { known, topology } = context;
+  const { topology } = context;
   const { units } = affected;
-  const skips = spec.needsHealth ? skippedIn(request, units, allUnits) : [];
+  const skips = spec.needsHealth ? skippedUnits(request, units, allUnits) : [];
   const { costs, behind } = turnOf(request, { verb, target, ...affected }, (running) =>
     assess(request, changeSet, running),
   );
-  const first = newestFacts(context, units[0] ?? '');
+  const firstUnit = newestFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...changeSet, running: request.running });
-  const beside = foreignActionsOf(
+  const concurrentActions = foreignActionsOf(
     request,
     interruptedUnits(changeSet.changes).length > 0,
     changedUnits(changeSet.changes),
   );
-  const { risk: forecastRisk, ...rest } = costs;
-  const risk = highestOf([forecastRisk, residualRisk({ ...costs, target, hazards, beside })]);
+  const { risk: forecastRisk, ...forecast } = costs;
+  const risk = highestOf([
+    forecastRisk,
+    residualRisk({ ...costs, target, hazards, beside: concurrentActions }),
+  ]);
 
   return {
     verb,
     target,
     ...(request.own && { own: request.own }),
-    ...(verb === 'rerun' && first && isRunnableJob(first) && { isJob: true }),
+    ...(verb === 'rerun' && firstUnit && isRunnableJob(firstUnit) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected,
     commands,
-    commandLines: commands.map((command) =>
-      mode === 'asks'
-        ? // An operator types the password on a terminal, which hides it.
-          sshCommandLine(known ?? { name: node }, ['sudo', ...command.slice(command.indexOf('systemctl'))], {
-            ...ssh,
-            hasTerminal: true,
-          })
-        : sshCommandLine(known ?? { name: node }, command, ssh),
-    ),
+    commandLines: commands.map((command) => displayedCommandLine(context, command, mode, ssh)),
     expectedMs: expectedMs(topology, startingUnits),
-    ...rest,
+    ...forecast,
     refusals,
     ...(skips.length === 0 ? {} : { skips }),
     ...(effects.length === 0 ? {} : { effects }),
@@ -217,6 +262,6 @@ export const planAction = (request: PlanInput): Plan => {
     ...(behind.length === 0
       ? {}
       : { behind: behind.map(({ id, plan }) => ({ id, verb: plan.verb, target: plan.target })) }),
-    ...(beside.length === 0 ? {} : { beside }),
+    ...(concurrentActions.length === 0 ? {} : { beside: concurrentActions }),
   };
 };

@@ -48,7 +48,7 @@ const bootObstacle = (facts: NodeFacts, unit: UnitFacts): string | undefined => 
   return isStatic(unit) && facts.settings !== undefined ? 'no other unit starts it' : undefined;
 };
 
-/** Returns what the reboot does to one watched unit; undefined if that needs no entry beside the node's own. */
+/** Returns what the reboot does to one watched unit; undefined if that needs no entry other than that of the node. */
 const unitChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined => {
   const service = serviceByUnit(facts.topology, name);
   if (service === undefined || service.job) return undefined;

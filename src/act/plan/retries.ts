@@ -17,11 +17,11 @@ const failureOf = (cluster: Cluster, { verb, target }: ActionRequest): Failure |
 /** "restart iam on node02 failed 20 s ago". */
 const failedText = (action: ActionRequest, { agoMs }: Failure): string => {
   const { verb, target } = action;
-  const what =
+  const actionText =
     verb === 'bring-up'
       ? `the start of the units on ${target.node}`
       : `${displayedVerb(action)} ${targetPhrase(target)}`;
-  return `${what} failed ${formatAge(agoMs)} ago`;
+  return `${actionText} failed ${formatAge(agoMs)} ago`;
 };
 
 /** The step in place of one whose action has just failed; undefined if it has not. */
@@ -51,31 +51,32 @@ export const withFailedSteps = (
   actionsOf: (step: NextStep) => readonly ActionRequest[],
 ): readonly NextStep[] => {
   if (cluster.facts.failedAttempts.size === 0) return steps;
-  const replaced: NextStep[] = [];
+  const resultSteps: NextStep[] = [];
   for (const step of steps) {
     const actions = step.action || step.isVague ? actionsOf(step) : [];
-    const failed = actions.flatMap((action) => failedStep(cluster, step, action) ?? []);
+    const failedSteps = actions.flatMap((action) => failedStep(cluster, step, action) ?? []);
     // A bring-up fails together with a unit that it needs, and that unit's step has the error.
     const isConsequence =
-      step.action?.verb === 'bring-up' && replaced.some(({ retry }) => retry?.target.node === step.nodes[0]);
-    const hasFailed = failed.length > 0 && failed.length === actions.length && !isConsequence;
-    replaced.push(...(hasFailed ? failed : [step]));
+      step.action?.verb === 'bring-up' &&
+      resultSteps.some(({ retry }) => retry?.target.node === step.nodes[0]);
+    const hasFailed = failedSteps.length > 0 && failedSteps.length === actions.length && !isConsequence;
+    resultSteps.push(...(hasFailed ? failedSteps : [step]));
   }
-  const failedTargets = new Set(replaced.flatMap(({ retry }) => (retry ? targetName(retry.target) : [])));
+  const failedTargets = new Set(resultSteps.flatMap(({ retry }) => (retry ? targetName(retry.target) : [])));
   const isRedundant = ({ isVague, about, nodes }: NextStep): boolean =>
     isVague === true &&
     about !== undefined &&
     nodes.every((node) => failedTargets.has(targetName({ ...about, node })));
-  return replaced.filter((step) => !isRedundant(step));
+  return resultSteps.filter((step) => !isRedundant(step));
 };
 
 /** The warning for a confirmation whose plans repeat failed attempts; undefined if none does. */
 export const retryWarning = (cluster: Cluster, plans: readonly Plan[]): string | undefined => {
-  const [first, ...others] = plans.flatMap((plan) => {
+  const [firstRetry, ...otherRetries] = plans.flatMap((plan) => {
     const failure = failureOf(cluster, plan);
     return failure ? { plan, failure } : [];
   });
-  if (first === undefined) return undefined;
-  const more = others.length === 0 ? '' : `, as did ${plural(others.length, 'other step')}`;
-  return `${failedText(first.plan, first.failure)}${more}, and no change has been seen since: ${first.failure.error}`;
+  if (firstRetry === undefined) return undefined;
+  const othersNote = otherRetries.length === 0 ? '' : `, as did ${plural(otherRetries.length, 'other step')}`;
+  return `${failedText(firstRetry.plan, firstRetry.failure)}${othersNote}, and no change has been seen since: ${firstRetry.failure.error}`;
 };

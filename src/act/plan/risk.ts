@@ -10,12 +10,12 @@ import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { formatAge, sentenceList, shortList } from '../../model/text/durations.ts';
 
-type RiskWords = { readonly would: string; readonly sentence: string };
+type RiskTexts = { readonly would: string; readonly sentence: string };
 
 const titlesText = (titles: readonly string[]): string => shortList(titles, 2);
 
 /** `would` continues "it would …", and `sentence` stands alone. The highest risk comes first. */
-const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWords>> = {
+const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskTexts>> = {
   split: () => ({
     would: 'lose changes that only one side of a split group has',
     sentence: 'This group has two leaders, so changes may be lost.',
@@ -59,7 +59,7 @@ export const residualRisk = ({
   return changes.every(({ isSafe }) => isSafe) ? undefined : { kind: 'unproved' };
 };
 
-export const riskWords = (risk: Risk): RiskWords => RISKS[risk.kind](titlesOf(risk));
+export const riskWords = (risk: Risk): RiskTexts => RISKS[risk.kind](titlesOf(risk));
 
 const HIGHEST_FIRST = Object.keys(RISKS);
 
@@ -71,15 +71,19 @@ export const riskRank = (risk: Risk | undefined): number =>
 const titlesOf = (risk: Risk | undefined): readonly string[] =>
   risk !== undefined && 'titles' in risk ? risk.titles : [];
 
-/** Whether `risk` is not covered by a confirmation of `than`: it ranks higher, or takes away further capabilities. */
-export const isHigherRisk = (risk: Risk | undefined, than: Risk | undefined): boolean =>
-  riskRank(risk) < riskRank(than) ||
+/**
+ * Whether `risk` is not covered by a confirmation of `acceptedRisk`: it ranks higher, or takes away further
+ * capabilities.
+ */
+export const isHigherRisk = (risk: Risk | undefined, acceptedRisk: Risk | undefined): boolean =>
+  riskRank(risk) < riskRank(acceptedRisk) ||
   // A confirmed loss of changes in a split group does not cover breaking a quorum that holds again.
-  (risk?.kind === 'quorum' && than?.kind === 'split') ||
-  (riskRank(risk) === riskRank(than) && titlesOf(risk).some((title) => !titlesOf(than).includes(title)));
+  (risk?.kind === 'quorum' && acceptedRisk?.kind === 'split') ||
+  (riskRank(risk) === riskRank(acceptedRisk) &&
+    titlesOf(risk).some((title) => !titlesOf(acceptedRisk).includes(title)));
 
 /** Returns the higher of two risks. If they are of one kind, their lists of what is lost are merged. */
-const bothRisks = (one: Risk, other: Risk): Risk => {
+const mergeRisks = (one: Risk, other: Risk): Risk => {
   if (riskRank(one) !== riskRank(other)) return riskRank(one) < riskRank(other) ? one : other;
   return 'titles' in one
     ? { kind: one.kind, titles: [...new Set([...one.titles, ...titlesOf(other)])] }
@@ -88,8 +92,8 @@ const bothRisks = (one: Risk, other: Risk): Risk => {
 
 /** Returns the highest of the risks; undefined if there is none. */
 export const highestOf = (risks: readonly (Risk | undefined)[]): Risk | undefined => {
-  const [first, ...others] = risks.filter((risk) => risk !== undefined);
-  return first && others.reduce(bothRisks, first);
+  const [first, ...otherRisks] = risks.filter((risk) => risk !== undefined);
+  return first && otherRisks.reduce(mergeRisks, first);
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
@@ -116,6 +120,8 @@ export const foreignActionsSentence = (
   risk: Risk | undefined,
   nowMs: number,
 ): string => {
-  const who = sentenceList(describeEach(actions, nowMs));
-  return who === '' || risk === undefined ? who : `${who}, and this would ${riskWords(risk).would} now`;
+  const actionsText = sentenceList(describeEach(actions, nowMs));
+  return actionsText === '' || risk === undefined
+    ? actionsText
+    : `${actionsText}, and this would ${riskWords(risk).would} now`;
 };

@@ -54,13 +54,18 @@ const remainingMembers = (input: SafetyInput, { service }: Member): readonly Ins
   return membersOf(input.cluster, service.name).filter(({ node }) => !isDown(service, node));
 };
 
-/** A member that waits for a quorum has no vote to lose now, but earlier steps may have formed one with it by its turn. */
+/**
+ * A member that waits for a quorum has no vote to lose now, but earlier steps may have formed one with it by its turn.
+ */
 const votelessSafety = (input: SafetyInput, member: Member, needed: number): Safety => {
-  const remaining = remainingMembers(input, member);
+  const remainingPeers = remainingMembers(input, member);
   const isRepaired = ({ id }: InstanceState): boolean => input.repairedBefore.has(id);
-  const mayVote = (one: InstanceState): boolean => isRepaired(one) || (isVoting(one) && !hasSilentPort(one));
+  const mayVote = (peer: InstanceState): boolean =>
+    isRepaired(peer) || (isVoting(peer) && !hasSilentPort(peer));
   const mayBeNeeded =
-    mayVote(member.instance) && remaining.some(isRepaired) && remaining.filter(mayVote).length < needed;
+    mayVote(member.instance) &&
+    remainingPeers.some(isRepaired) &&
+    remainingPeers.filter(mayVote).length < needed;
   return mayBeNeeded
     ? unproved('the quorum that the earlier steps restore may need its vote')
     : safe('it adds no vote to a quorum now');
@@ -74,10 +79,10 @@ const quorumSafety = (input: SafetyInput, member: Member): Safety => {
     return votelessSafety(input, member, forecast.needed);
   if (forecast.doubt !== undefined) return unproved(forecast.doubt);
   if (forecast.during >= forecast.needed) return safe('the quorum holds without it');
-  const restored = remainingMembers(input, member).filter(
-    (one) => repairedBefore.has(one.id) && holdsVote(cluster, member.service, one.node) === false,
+  const restoredVoters = remainingMembers(input, member).filter(
+    (peer) => repairedBefore.has(peer.id) && holdsVote(cluster, member.service, peer.node) === false,
   );
-  return forecast.during + restored.length >= forecast.needed
+  return forecast.during + restoredVoters.length >= forecast.needed
     ? safe('the quorum holds once the earlier steps have succeeded')
     : unproved('the quorum does not hold without it');
 };
@@ -85,48 +90,48 @@ const quorumSafety = (input: SafetyInput, member: Member): Safety => {
 /** A healthy peer is not enough for a database, because that peer may be read-only or hold other data. */
 const replicationSafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
-  const others = remainingMembers(input, member).filter(({ node }) => node !== input.node);
+  const peers = remainingMembers(input, member).filter(({ node }) => node !== input.node);
   const isElected = service.quorum !== undefined;
   if (instance.raft === 'leader') {
     if (!isElected) return unproved('it is a primary, and no replica is known to take over by itself');
-    const successor = others.find((one) => canTakeOver(one) && one.replica?.standing === 'current');
+    const successor = peers.find((peer) => canTakeOver(peer) && peer.replica?.standing === 'current');
     return successor
       ? safe(`an up-to-date replica on ${successor.node} can take over`)
       : unproved('it is the primary, and no healthy replica is known to be up to date');
   }
   const isReplica = isElected || instance.raft !== undefined || instance.replica?.standing === 'behind';
   if (!isReplica) return unproved('it may be a primary');
-  const primary = others.find((one) => one.raft === 'leader' && !doesNoWork(one));
+  const primary = peers.find((peer) => peer.raft === 'leader' && !doesNoWork(peer));
   return primary
     ? safe(`it is a replica, and the primary on ${primary.node} keeps running`)
     : unproved('it is a replica, and no primary is known to work meanwhile');
 };
 
 const peerSafety = (input: SafetyInput, member: Member): Safety => {
-  const isInMaintenance = (one: InstanceState): boolean =>
-    maintenanceFor(input.cluster, instanceSubject(one)) !== undefined;
+  const isInMaintenance = (peer: InstanceState): boolean =>
+    maintenanceFor(input.cluster, instanceSubject(peer)) !== undefined;
   // A peer in maintenance may be drained, or go down at any moment.
   const peers = remainingMembers(input, member).filter(
-    (one) => !isInMaintenance(one) || isInMaintenance(member.instance),
+    (peer) => !isInMaintenance(peer) || isInMaintenance(member.instance),
   );
-  const healthy = peers.find(canTakeOver);
-  if (healthy !== undefined) return safe(`a healthy instance remains on ${healthy.node}`);
-  const repaired = peers.find(({ id }) => input.repairedBefore.has(id));
-  return repaired
-    ? safe(`the instance on ${repaired.node} is repaired first`)
+  const healthyPeer = peers.find(canTakeOver);
+  if (healthyPeer !== undefined) return safe(`a healthy instance remains on ${healthyPeer.node}`);
+  const repairedPeer = peers.find(({ id }) => input.repairedBefore.has(id));
+  return repairedPeer
+    ? safe(`the instance on ${repairedPeer.node} is repaired first`)
     : unproved('no other instance is known to be healthy and in service');
 };
 
 /** Decides whether the service can do without this member, whose unit may be running. */
 const redundancySafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
-  const votes = service.quorum && quorumSafety(input, member);
-  if (votes?.isSafe === false) return votes;
+  const voteSafety = service.quorum && quorumSafety(input, member);
+  if (voteSafety?.isSafe === false) return voteSafety;
   // A primary that rejects writes, for example with a full disk, may have data that exists only in its memory.
   const isPrimary = isAsync(service) && instance.raft === 'leader';
   if (doesNoWork(instance) && !isPrimary) return safe('it serves no requests now');
   if (isAsync(service)) return replicationSafety(input, member);
-  return votes ?? peerSafety(input, member);
+  return voteSafety ?? peerSafety(input, member);
 };
 
 const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitChange): Safety => {
@@ -174,11 +179,11 @@ const reconfigurationSafety = (input: SafetyInput, change: UnitChange): Safety =
     ...action,
     plan: { ...action.plan, changes: action.plan.changes.map(asRestart) },
   }));
-  const ifBroken = { ...input, running, changes: input.changes.map(asRestart) };
+  const inputAsRestart = { ...input, running, changes: input.changes.map(asRestart) };
   // A forecast evaluates the whole cluster, so it is made only if votes matter.
   const hasVotes = memberOf(input, change.unit)?.service.quorum !== undefined;
-  const quorum = hasVotes ? forecastChanges(ifBroken, [asRestart(change)]).quorum : [];
-  const safety = interruptionSafety({ ...ifBroken, quorum }, change);
+  const quorum = hasVotes ? forecastChanges(inputAsRestart, [asRestart(change)]).quorum : [];
+  const safety = interruptionSafety({ ...inputAsRestart, quorum }, change);
   return safety.isSafe ? safety : unproved(`its new configuration may not work, and ${safety.reason}`);
 };
 
@@ -188,7 +193,7 @@ const DEFAULT_START_LIMIT_MS = 10_000;
 /** A reset also clears the start limit, which may be all that keeps a timer from running a broken job again. */
 const resetSafety = ({ cluster, snapshot, node }: SafetyInput, { unit }: UnitChange): Safety => {
   const trigger = unitIn(snapshot, unit)?.triggers?.find(isArmed);
-  const relations = cluster.facts.relations.get(node)?.find((one) => one.unit === unit);
+  const relations = cluster.facts.relations.get(node)?.find((entry) => entry.unit === unit);
   const mayBeHeldBack =
     relations === undefined || (relations.startLimit?.withinMs ?? 0) > DEFAULT_START_LIMIT_MS;
   return trigger && mayBeHeldBack

@@ -14,11 +14,17 @@ import { sentenceList } from '../../model/text/durations.ts';
  * ProxyCommand, and for a jump host that is known by another name.
  */
 const isJumpHost = ({ facts, inventory }: Cluster, node: NodeName): boolean => {
-  const own = [nodeByName(inventory, node)?.address, ...(facts.processStats.get(node)?.addresses ?? [])];
+  const nodeAddresses = [
+    nodeByName(inventory, node)?.address,
+    ...(facts.processStats.get(node)?.addresses ?? []),
+  ];
   return [...facts.processStats].some(
-    ([other, { sshClient, addresses }]) =>
+    ([otherNode, { sshClient, addresses }]) =>
       // An address that both nodes have, such as that of Docker's bridge, identifies neither.
-      other !== node && sshClient !== undefined && own.includes(sshClient) && !addresses.includes(sshClient),
+      otherNode !== node &&
+      sshClient !== undefined &&
+      nodeAddresses.includes(sshClient) &&
+      !addresses.includes(sshClient),
   );
 };
 
@@ -41,7 +47,7 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
   const facts = cluster.facts.shutdown.get(node);
   if (facts === undefined) return [`${node} has not been checked for running work yet`];
   const { inhibitors, packageManagers, jobs, memoryFolders = [] } = facts;
-  const unread = [
+  const unreadSubjects = [
     ...(inhibitors ? [] : ['shutdown inhibitors']),
     ...(packageManagers ? [] : ['package locks']),
     ...(jobs ? [] : ['running jobs']),
@@ -55,7 +61,9 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
     ),
     ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
     ...memoryFolders.map((path) => `the files in ${path} on ${node} are only in memory, and would be erased`),
-    ...(unread.length === 0 ? [] : [`the ${sentenceList(unread)} of ${node} could not be read`]),
+    ...(unreadSubjects.length === 0
+      ? []
+      : [`the ${sentenceList(unreadSubjects)} of ${node} could not be read`]),
   ];
 };
 

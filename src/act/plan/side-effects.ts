@@ -26,20 +26,25 @@ type JobType = UnitChange['kind'];
  * An `effect` is only displayed. A `hazard` needs a typed confirmation. A `refusal` means that systemd would reject the
  * command.
  */
-type Finding = readonly [kind: 'effect' | 'hazard' | 'refusal', sentence: string];
+type SideEffectKind = 'effect' | 'hazard' | 'refusal';
 
-/** One job that is being judged, among all `jobs` of the action. `all` has the settings of every unit that was read. */
+type SideEffect = readonly [kind: SideEffectKind, sentence: string];
+
+/**
+ * One job that is being evaluated, among all `jobs` of the action. `settingsByUnit` has the settings of every unit that
+ * was read.
+ */
 type Context = {
   readonly input: ChangeSet;
   readonly job: UnitChange;
   readonly jobs: readonly UnitChange[];
-  readonly all: ReadonlyMap<UnitName, UnitSettings>;
+  readonly settingsByUnit: ReadonlyMap<UnitName, UnitSettings>;
   /** The label of the job's unit, and its settings. */
   readonly name: string;
   readonly settings: UnitSettings | undefined;
 };
 
-const unpredictable = (name: string, setting: string): Finding => [
+const unpredictableHazard = (name: string, setting: string): SideEffect => [
   'hazard',
   `${name} has ${setting}, whose effect is not predicted`,
 ];
@@ -50,11 +55,12 @@ const hasJobOfType = ({ jobs }: Context, unit: UnitName, ...types: readonly JobT
 /** Returns those of `units` that run and are not stopped by the action. A unit that was not read counts as running. */
 const stillRunning = (context: Context, units: readonly UnitName[]): readonly UnitName[] =>
   units.filter(
-    (unit) => context.all.get(unit)?.isActive !== false && !hasJobOfType(context, unit, 'stop', 'kill'),
+    (unit) =>
+      context.settingsByUnit.get(unit)?.isActive !== false && !hasJobOfType(context, unit, 'stop', 'kill'),
   );
 
-/** Judges one setting of the job's unit. `values` are the values of that setting, and are never empty. */
-type Rule = (values: readonly string[], context: Context) => readonly Finding[];
+/** Evaluates one setting of the job's unit. `values` are the values of that setting, and are never empty. */
+type Rule = (values: readonly string[], context: Context) => readonly SideEffect[];
 
 const NODE_ACTIONS: readonly (readonly [RegExp, string])[] = [
   [/reboot|kexec/u, 'the node reboots'],
@@ -62,16 +68,16 @@ const NODE_ACTIONS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Builds the rule for a setting that reboots or shuts down the node `when` something happens to the unit. */
-const nodeAction =
+const nodeActionRule =
   (setting: SettingName, when: string): Rule =>
   ([action = ''], { name, job }) => {
     const consequence = NODE_ACTIONS.find(([pattern]) => pattern.test(action))?.[1];
-    if (consequence === undefined) return [unpredictable(name, `${setting}=${action}`)];
-    const isSure = job.kind === 'kill' && setting === 'FailureAction';
+    if (consequence === undefined) return [unpredictableHazard(name, `${setting}=${action}`)];
+    const isCertain = job.kind === 'kill' && setting === 'FailureAction';
     return [
       [
         'hazard',
-        `${consequence} ${isSure ? `when ${name} is killed` : `if ${name} ${when}`} (${setting}=${action})`,
+        `${consequence} ${isCertain ? `when ${name} is killed` : `if ${name} ${when}`} (${setting}=${action})`,
       ],
     ];
   };
@@ -80,61 +86,70 @@ const nodeAction =
  * Builds the rule for `OnFailure=` or `OnSuccess=`. An ordinary service that may start is only an effect. A handler
  * that is sure to start, a target and systemd's own services are hazards, because they may shut down the node.
  */
-const handlers =
-  (setting: 'OnFailure' | 'OnSuccess', when: string, isSureAt: readonly JobType[]): Rule =>
+const handlerRule =
+  (setting: 'OnFailure' | 'OnSuccess', when: string, triggeringJobTypes: readonly JobType[]): Rule =>
   (units, { input, name, job, settings }) => {
     const [mode = 'replace'] = valuesOf(settings, `${setting}JobMode`);
-    if (mode !== 'replace' && mode !== 'fail') return [unpredictable(name, `${setting}JobMode=${mode}`)];
-    const isPlain = units.every((unit) => unit.endsWith('.service') && !unit.startsWith('systemd-'));
+    if (mode !== 'replace' && mode !== 'fail')
+      return [unpredictableHazard(name, `${setting}JobMode=${mode}`)];
+    const areOrdinaryServices = units.every(
+      (unit) => unit.endsWith('.service') && !unit.startsWith('systemd-'),
+    );
     // The start of a watched service, such as a standby, would bypass the checks of that start.
     const isWatched = mainServices(input.topology).some((service) =>
       units.some((unit) => hasUnit(service, unit)),
     );
-    return isPlain && !isWatched && !isSureAt.includes(job.kind)
+    return areOrdinaryServices && !isWatched && !triggeringJobTypes.includes(job.kind)
       ? [['effect', `${unitList(units)} will start if ${name} ${when} (${setting}=)`]]
-      : [unpredictable(name, `${setting}=${units.slice(0, NAMED_MAX).join(' ')}`)];
+      : [unpredictableHazard(name, `${setting}=${units.slice(0, NAMED_MAX).join(' ')}`)];
   };
 
 /** Builds the rule for `RefuseManual…=`, which applies only to units that a command names. */
-const refused =
+const manualRefusalRule =
   (setting: SettingName): Rule =>
   (_, { name, job, input }) =>
     job.origin === 'named'
       ? [['refusal', `systemd refuses to ${job.kind} ${name} on ${input.node} (${setting}=yes)`]]
       : [];
 
-const requisites: Rule = (units, context) =>
+const requisiteRule: Rule = (units, context) =>
   units
     .filter(
-      (unit) => context.all.get(unit)?.isActive === false && !hasJobOfType(context, unit, 'start', 'restart'),
+      (unit) =>
+        context.settingsByUnit.get(unit)?.isActive === false &&
+        !hasJobOfType(context, unit, 'start', 'restart'),
     )
     .map((unit) => [
       context.job.origin === 'named' ? 'refusal' : 'effect',
       `systemd does not start ${context.name} while ${unitLabel(unit)} is down (Requisite=)`,
     ]);
 
-const startedAgain =
-  (kind: Finding[0], when: string): Rule =>
+const reactivationRule =
+  (kind: SideEffectKind, when: string): Rule =>
   (units, context) =>
     stillRunning(context, units).map((unit) => [
       kind,
       `${unitLabel(unit)} starts ${context.name} again ${when}`,
     ]);
 
-const unneeded: Rule = (units, context) =>
+const stopWhenUnneededRule: Rule = (units, context) =>
   stillRunning(context, units)
-    .filter((unit) => valuesOf(context.all.get(unit), 'StopWhenUnneeded').length > 0)
+    .filter((unit) => valuesOf(context.settingsByUnit.get(unit), 'StopWhenUnneeded').length > 0)
     .map((unit) => [
       isPassive(unit) ? 'effect' : 'hazard',
       `${unitLabel(unit)} stops too, unless another unit needs it (StopWhenUnneeded=)`,
     ]);
 
-const sharedDirectory: Rule = (_, context) => {
-  const { name, job, settings, all } = context;
+const sharedDirectoryRule: Rule = (_, context) => {
+  const { name, job, settings, settingsByUnit } = context;
   const directories = removedDirectories(settings, job.kind);
-  return stillRunning(context, [...all.keys()])
+  return stillRunning(context, [...settingsByUnit.keys()])
     .filter((unit) => !hasJobOfType(context, unit, 'restart'))
-    .filter((unit) => valuesOf(all.get(unit), 'RuntimeDirectory').some((one) => directories.includes(one)))
+    .filter((unit) =>
+      valuesOf(settingsByUnit.get(unit), 'RuntimeDirectory').some((directory) =>
+        directories.includes(directory),
+      ),
+    )
     .map((unit) => ['hazard', `${unitLabel(unit)} loses the RuntimeDirectory= that it shares with ${name}`]);
 };
 
@@ -142,23 +157,23 @@ const STARTS = ['start', 'restart'] as const;
 const ENDS = ['stop', 'kill'] as const;
 
 /** The settings that propagate no job: the job types at which each one matters, and its rule. */
-const RULES: readonly (readonly [SettingName, readonly JobType[], Rule])[] = [
-  ['FailureAction', [...STARTS, ...ENDS, 'reload'], nodeAction('FailureAction', 'fails')],
-  ['SuccessAction', [...STARTS, ...ENDS], nodeAction('SuccessAction', 'ends')],
-  ['StartLimitAction', [...STARTS, 'kill'], nodeAction('StartLimitAction', 'starts too often')],
-  ['JobTimeoutAction', [...STARTS, 'stop', 'reload'], nodeAction('JobTimeoutAction', 'takes too long')],
-  ['OnFailure', [...STARTS, ...ENDS, 'reload'], handlers('OnFailure', 'fails', ['kill'])],
-  ['OnSuccess', [...STARTS, ...ENDS], handlers('OnSuccess', 'ends', ['stop', 'restart'])],
-  ['RefuseManualStart', STARTS, refused('RefuseManualStart')],
-  ['RefuseManualStop', ['stop', 'restart'], refused('RefuseManualStop')],
-  ['Requisite', STARTS, requisites],
-  ['UpheldBy', ENDS, startedAgain('hazard', 'at once (Upholds=)')],
-  ['TriggeredBy', ENDS, startedAgain('effect', 'when it is triggered')],
-  ['Requires', ENDS, unneeded],
-  ['Requisite', ENDS, unneeded],
-  ['BindsTo', ENDS, unneeded],
-  ['Wants', ENDS, unneeded],
-  ['Upholds', ENDS, unneeded],
+const RULES: readonly (readonly [setting: SettingName, jobTypes: readonly JobType[], rule: Rule])[] = [
+  ['FailureAction', [...STARTS, ...ENDS, 'reload'], nodeActionRule('FailureAction', 'fails')],
+  ['SuccessAction', [...STARTS, ...ENDS], nodeActionRule('SuccessAction', 'ends')],
+  ['StartLimitAction', [...STARTS, 'kill'], nodeActionRule('StartLimitAction', 'starts too often')],
+  ['JobTimeoutAction', [...STARTS, 'stop', 'reload'], nodeActionRule('JobTimeoutAction', 'takes too long')],
+  ['OnFailure', [...STARTS, ...ENDS, 'reload'], handlerRule('OnFailure', 'fails', ['kill'])],
+  ['OnSuccess', [...STARTS, ...ENDS], handlerRule('OnSuccess', 'ends', ['stop', 'restart'])],
+  ['RefuseManualStart', STARTS, manualRefusalRule('RefuseManualStart')],
+  ['RefuseManualStop', ['stop', 'restart'], manualRefusalRule('RefuseManualStop')],
+  ['Requisite', STARTS, requisiteRule],
+  ['UpheldBy', ENDS, reactivationRule('hazard', 'at once (Upholds=)')],
+  ['TriggeredBy', ENDS, reactivationRule('effect', 'when it is triggered')],
+  ['Requires', ENDS, stopWhenUnneededRule],
+  ['Requisite', ENDS, stopWhenUnneededRule],
+  ['BindsTo', ENDS, stopWhenUnneededRule],
+  ['Wants', ENDS, stopWhenUnneededRule],
+  ['Upholds', ENDS, stopWhenUnneededRule],
   [
     'StopWhenUnneeded',
     ['start'],
@@ -167,29 +182,29 @@ const RULES: readonly (readonly [SettingName, readonly JobType[], Rule])[] = [
         ? []
         : [['effect', `${name} stops again, unless another unit needs it (StopWhenUnneeded=)`]],
   ],
-  ['RuntimeDirectory', ['restart', ...ENDS], sharedDirectory],
+  ['RuntimeDirectory', ['restart', ...ENDS], sharedDirectoryRule],
 ];
 
 /** Describes a job that only the units' settings reveal. */
-const propagatedJobFindings = ({ input, job, jobs, name, settings }: Context): readonly Finding[] => {
+const propagatedJobEffects = ({ input, job, jobs, name, settings }: Context): readonly SideEffect[] => {
   const { unit, kind, from } = job;
-  const named = jobs.filter(({ origin }) => origin === 'named');
-  if (from === undefined || changedUnits(named).includes(unit)) return [];
-  const why = `(${from.setting}=, through ${unitLabel(from.unit)})`;
+  const namedJobs = jobs.filter(({ origin }) => origin === 'named');
+  if (from === undefined || changedUnits(namedJobs).includes(unit)) return [];
+  const originNote = `(${from.setting}=, through ${unitLabel(from.unit)})`;
   const isWatched = unitIn(input.snapshot, unit) !== undefined;
-  if (kind === 'stop' && changesOfKind(named, ...ENDS).length === 0)
-    return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${why}`]];
+  if (kind === 'stop' && changesOfKind(namedJobs, ...ENDS).length === 0)
+    return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${originNote}`]];
   if (kind === 'start' && !isWatched && (unit.endsWith('.target') || isOneshot(settings))) return [];
   return kind === 'stop' && !isWatched && !isPassive(unit)
-    ? [['hazard', `${name} stops too, and is not watched ${why}`]]
-    : [['effect', `${name} ${kind}s too ${why}`]];
+    ? [['hazard', `${name} stops too, and is not watched ${originNote}`]]
+    : [['effect', `${name} ${kind}s too ${originNote}`]];
 };
 
 /**
  * Warns of the containers or virtual machines of a runtime that stops. Their list is a separate effect, because a
  * hazard whose text changes refuses an action that was confirmed.
  */
-const workloadFindings = ({ job, name, settings }: Context): readonly Finding[] => {
+const workloadEffects = ({ job, name, settings }: Context): readonly SideEffect[] => {
   if (settings?.workloads === undefined || job.kind === 'start' || job.kind === 'reload') return [];
   // Containers outlive a crash of Docker, which ends them when it starts again.
   if (!settings.isActive && settings.workloads.length === 0) return [];
@@ -201,36 +216,43 @@ const workloadFindings = ({ job, name, settings }: Context): readonly Finding[] 
   ];
 };
 
-const settingFindings = (context: Context): readonly Finding[] =>
+const settingEffects = (context: Context): readonly SideEffect[] =>
   RULES.flatMap(([setting, types, rule]) => {
     const values = valuesOf(context.settings, setting);
     return values.length > 0 && types.includes(context.job.kind) ? rule(values, context) : [];
   });
 
-const findingsOf = (input: ChangeSet): readonly Finding[] => {
-  const { settings: all, changes, snapshot } = input;
-  if (all === undefined) return [];
+const allSideEffects = (input: ChangeSet): readonly SideEffect[] => {
+  const { settings: settingsByUnit, changes, snapshot } = input;
+  if (settingsByUnit === undefined) return [];
   const jobs = changesOfKind(changes, ...JOB_TYPES);
-  const findings = jobs.flatMap((job) => {
-    const context = { input, job, jobs, all, name: unitLabel(job.unit), settings: all.get(job.unit) };
+  const sideEffects = jobs.flatMap((job) => {
+    const context = {
+      input,
+      job,
+      jobs,
+      settingsByUnit,
+      name: unitLabel(job.unit),
+      settings: settingsByUnit.get(job.unit),
+    };
     // The rules describe what happens to the rest of a running node, all of which a reboot stops anyway.
-    const bySettings = job.origin === 'reboot' ? [] : settingFindings(context);
-    return [...propagatedJobFindings(context), ...bySettings, ...workloadFindings(context)];
+    const bySettings = job.origin === 'reboot' ? [] : settingEffects(context);
+    return [...propagatedJobEffects(context), ...bySettings, ...workloadEffects(context)];
   });
   // A boot target pulls in many of these, so they share a sentence.
   const oneshots = changedUnits(changesOfKind(jobs, 'start')).filter(
-    (unit) => isOneshot(all.get(unit)) && !unitIn(snapshot, unit),
+    (unit) => isOneshot(settingsByUnit.get(unit)) && !unitIn(snapshot, unit),
   );
   return oneshots.length === 0
-    ? findings
-    : [...findings, ['effect', `systemd runs ${unitList(oneshots)} again`]];
+    ? sideEffects
+    : [...sideEffects, ['effect', `systemd runs ${unitList(oneshots)} again`]];
 };
 
 /** Returns the sentences about side effects, by kind. There are none until the settings have been read from the node. */
 export const sideEffectsOf = (input: ChangeSet) => {
-  const findings = findingsOf(input);
-  const sentences = (wanted: Finding[0]): readonly string[] => [
-    ...new Set(findings.flatMap(([kind, sentence]) => (kind === wanted ? [sentence] : []))),
+  const sideEffects = allSideEffects(input);
+  const sentences = (wantedKind: SideEffectKind): readonly string[] => [
+    ...new Set(sideEffects.flatMap(([kind, sentence]) => (kind === wantedKind ? [sentence] : []))),
   ];
   return { effects: sentences('effect'), hazards: sentences('hazard'), refusals: sentences('refusal') };
 };

@@ -44,21 +44,21 @@ export const betweenTries = (cluster: Cluster, node: NodeName): Cluster =>
 export const whenUp = (
   cluster: Cluster,
   { verb, target }: ActionRequest,
-  up: readonly UnitName[],
+  runningUnits: readonly UnitName[],
 ): Cluster => {
-  if (up.length === 0) return cluster;
-  const { facts } = withUnits(cluster, target.node, ({ unit }) => up.includes(unit) && RUNNING);
+  if (runningUnits.length === 0) return cluster;
+  const { facts } = withUnits(cluster, target.node, ({ unit }) => runningUnits.includes(unit) && RUNNING);
   // Only a rerun checks the health of its requirements, and copying the instances of a large cluster is costly.
   if (verb !== 'rerun') return { ...cluster, facts };
   const instances = new Map(cluster.instances);
-  for (const one of instances.values()) {
-    if (one.node === target.node && up.includes(one.unit?.unit ?? ''))
-      instances.set(one.id, { ...one, verdict: 'ok' });
+  for (const instance of instances.values()) {
+    if (instance.node === target.node && runningUnits.includes(instance.unit?.unit ?? ''))
+      instances.set(instance.id, { ...instance, verdict: 'ok' });
   }
   return { ...cluster, facts, instances };
 };
 
-/** Asks the guard about the action, without regard to other actions that are running. */
+/** Checks the action against the guard, without regard to other actions that are running. */
 export const askGuard = (cluster: Cluster, action: ActionRequest) =>
   guardedAction({ ...action, cluster, sudo: cluster.facts.rights.get(action.target.node)?.by === 'sudo' });
 
@@ -66,43 +66,45 @@ export const askGuard = (cluster: Cluster, action: ActionRequest) =>
 const objectionTo = ({ changeSet, refusals }: ReturnType<typeof askGuard>): string | undefined =>
   refusals[0] ?? managedHazards(changeSet)[0] ?? promotionHazards(changeSet)[0];
 
-/** The reasons for which steps would be refused, by step id. Each step is judged as if those before it had worked. */
+/** Returns a maintenance window that covers the action's target or one of its `units`, if there is one. */
+const blockingMaintenance = (cluster: Cluster, { target }: ActionRequest, units: readonly UnitName[]) =>
+  maintenanceFor(cluster, target) ??
+  units.flatMap((unit) => maintenanceOnUnit(cluster, target.node, unit) ?? [])[0];
+
+/** The reasons for which steps would be refused, by step id. Each step is evaluated as if those before it had worked. */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
-  const up = new Map<NodeName, readonly UnitName[]>();
-  const refused = new Map<string, string>();
-  let projected = cluster;
+  const startedUnitsByNode = new Map<NodeName, readonly UnitName[]>();
+  const refusalsById = new Map<string, string>();
+  let projectedCluster = cluster;
   for (const { id, action } of steps) {
     if (action === undefined) continue;
-    const before = up.get(action.target.node) ?? [];
+    const startedEarlier = startedUnitsByNode.get(action.target.node) ?? [];
     // A rerun is refused while a start is under way, so in a crash loop the steps would change with each attempt.
-    const now = action.verb === 'rerun' ? betweenTries(projected, action.target.node) : projected;
-    const guarded = askGuard(whenUp(now, action, before), action);
-    const { affected } = guarded;
-    const maintenance =
-      maintenanceFor(cluster, action.target) ??
-      [...affected.units, ...affected.starts].flatMap(
-        (unit) => maintenanceOnUnit(cluster, action.target.node, unit) ?? [],
-      )[0];
+    const clusterAtStep =
+      action.verb === 'rerun' ? betweenTries(projectedCluster, action.target.node) : projectedCluster;
+    const guardResult = askGuard(whenUp(clusterAtStep, action, startedEarlier), action);
+    const { affected } = guardResult;
+    const maintenance = blockingMaintenance(cluster, action, [...affected.units, ...affected.starts]);
     const refusal =
-      maintenance === undefined ? objectionTo(guarded) : `maintenance ${maintenanceOwner(maintenance)}`;
+      maintenance === undefined ? objectionTo(guardResult) : `maintenance ${maintenanceOwner(maintenance)}`;
     if (refusal !== undefined) {
-      refused.set(id, refusal);
+      refusalsById.set(id, refusal);
       continue;
     }
-    up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
-    projected = afterStarts(projected, { ...action, ...affected });
+    startedUnitsByNode.set(action.target.node, [...startedEarlier, ...affected.units, ...affected.starts]);
+    projectedCluster = afterStarts(projectedCluster, { ...action, ...affected });
   }
-  return refused;
+  return refusalsById;
 };
 
 const planSteps = (cluster: Cluster): readonly NextStep[] => {
-  const steps = nextSteps(cluster, (all) => refusalsOf(cluster, all));
+  const steps = nextSteps(cluster, (proposedSteps) => refusalsOf(cluster, proposedSteps));
   return withFailedSteps(cluster, steps, (step) => actionsFor(cluster, step));
 };
 
 const stepsCache = new WeakMap<Cluster, readonly NextStep[]>();
 
-/** The next steps for the cluster, most helpful first. The result is cached for each judgement. */
+/** The next steps for the cluster, most helpful first. The result is cached for each evaluation. */
 export const plannedSteps = (cluster: Cluster): readonly NextStep[] => {
   const steps = stepsCache.get(cluster) ?? planSteps(cluster);
   stepsCache.set(cluster, steps);

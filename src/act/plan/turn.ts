@@ -25,24 +25,25 @@ export const touchedUnits = (plan: Pick<Plan, 'units' | 'takesAlong' | 'starts'>
 ];
 
 /** Whether both plans affect the same unit. On two nodes, that unit must belong to the same service. */
-const isShared = (cluster: Cluster, one: UnitsOfPlan, other: UnitsOfPlan): boolean =>
-  touchedUnits(one).some(
+const sharesUnit = (cluster: Cluster, plan: UnitsOfPlan, otherPlan: UnitsOfPlan): boolean =>
+  touchedUnits(plan).some(
     (unit) =>
-      touchedUnits(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
+      touchedUnits(otherPlan).includes(unit) &&
+      isSameService(cluster, unit, plan.target.node, otherPlan.target.node),
   );
 
 /**
- * Returns the cost of the action, and in `behind` the actions that it waits for: earlier ones on its node, and those on
+ * Returns the cost of the action, and the actions that it waits for: earlier ones on its node, and those on
  * other nodes whose end lowers its risk. `costs` forecasts the action while the given actions are running.
  */
-export const turnOf = <C extends { readonly risk?: Risk }>(
+export const turnOf = <Costs extends { readonly risk?: Risk }>(
   { cluster, running = [] }: { readonly cluster: Cluster; readonly running?: readonly Action[] },
   plan: UnitsOfPlan,
-  costs: (running: readonly Action[]) => C,
-): { readonly costs: C; readonly behind: readonly Action[] } => {
+  costs: (running: readonly Action[]) => Costs,
+): { readonly costs: Costs; readonly behind: readonly Action[] } => {
   // The job of a timer may take hours, so a repair or a stop of the job must not wait for it.
   const overlapping = running.filter(
-    (action) => isIdleAction(action) && !action.plan.isJob && isShared(cluster, action.plan, plan),
+    (action) => isIdleAction(action) && !action.plan.isJob && sharesUnit(cluster, action.plan, plan),
   );
   // If two actions ran on the same node at once, their effects could not be distinguished.
   const onSameNode = overlapping.filter((action) => action.plan.target.node === plan.target.node);

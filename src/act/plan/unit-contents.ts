@@ -35,15 +35,15 @@ const peersOf = (cluster: Cluster, { node, unit }: UnitChange): readonly Instanc
     .filter((peer) => peer.node !== node && canTakeOver(peer))
     .slice(0, MAX_PEERS);
 
-/** Returns the other nodes whose units must be read before these changes can be judged. */
+/** Returns the other nodes whose units must be read before these changes can be evaluated. */
 export const nodesToCompare = (cluster: Cluster, changes: readonly PlannedChange[]): ReadonlySet<NodeName> =>
   new Set(interruptions(changes).flatMap((change) => peersOf(cluster, change).map(({ node }) => node)));
 
 /** Leaves out the units that have stopped or restarted since they were read. */
 const currentContents = (cluster: Cluster, node: NodeName): readonly UnitContents[] =>
   (cluster.facts.unitContents.get(node)?.units ?? []).filter(({ unit, invocation }) => {
-    const now = unitOn(cluster, node, unit);
-    return now !== undefined && hasProcesses(now) && now.invocation === invocation;
+    const unitFacts = unitOn(cluster, node, unit);
+    return unitFacts !== undefined && hasProcesses(unitFacts) && unitFacts.invocation === invocation;
   });
 
 const readingFailed = ({ facts }: Cluster, node: NodeName): boolean =>
@@ -60,24 +60,26 @@ const endsAllProcesses = ({ settings }: ChangeSet, { unit, kind, origin }: UnitC
  */
 const uniqueWorkHazards = (input: ChangeSet, change: UnitChange): readonly string[] => {
   const { cluster, node } = input;
-  const own = currentContents(cluster, node).find(({ unit }) => unit === change.unit);
-  if (own === undefined) return [];
+  const targetContents = currentContents(cluster, node).find(({ unit }) => unit === change.unit);
+  if (targetContents === undefined) return [];
   const peers = peersOf(cluster, change);
-  const others = peers.flatMap((peer) =>
-    currentContents(cluster, peer.node).filter(({ unit }) => unit === own.unit || unit === peer.unit?.unit),
+  const peerContents = peers.flatMap((peer) =>
+    currentContents(cluster, peer.node).filter(
+      ({ unit }) => unit === targetContents.unit || unit === peer.unit?.unit,
+    ),
   );
-  if (others.length === 0)
+  if (peerContents.length === 0)
     return peers.flatMap((peer) => (readingFailed(cluster, peer.node) ? unreadText(peer.node) : []));
-  const name = `${unitLabel(own.unit)} on ${node}`;
-  const lostPrograms = (endsAllProcesses(input, change) ? own.detached : [])
-    .filter((program) => !others.some(({ programs }) => programs.includes(program)))
+  const name = `${unitLabel(targetContents.unit)} on ${node}`;
+  const lostPrograms = (endsAllProcesses(input, change) ? targetContents.detached : [])
+    .filter((program) => !peerContents.some(({ programs }) => programs.includes(program)))
     .map(
       (program) => `the detached process "${program}" would end with ${name}, and its peers do not run it`,
     );
   const isOnlyListener =
-    own.listensOnNetwork &&
-    !others.some(({ listensOnNetwork }) => listensOnNetwork) &&
-    !instancesWith(cluster, node, [own.unit]).some(doesNoWork);
+    targetContents.listensOnNetwork &&
+    !peerContents.some(({ listensOnNetwork }) => listensOnNetwork) &&
+    !instancesWith(cluster, node, [targetContents.unit]).some(doesNoWork);
   return isOnlyListener
     ? [...lostPrograms, `${name} accepts connections from other hosts, and its peers do not`]
     : lostPrograms;

@@ -30,58 +30,67 @@ export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
 
 const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
+/** Plans the action on a copy of the cluster in which the `earlierPlans` have succeeded. */
+const planAfter = (input: Planning, action: ActionRequest, earlierPlans: readonly Plan[]): Plan => {
+  const { node } = action.target;
+  const earlierOnNode = earlierPlans.filter(({ target }) => target.node === node);
+  const stoppedByReruns = earlierOnNode.flatMap((plan) => (plan.verb === 'rerun' ? plan.takesAlong : []));
+  const startedEarlier = earlierOnNode.flatMap(({ units, starts }) => [...units, ...starts]);
+  let cluster = betweenTries(earlierPlans.reduce(afterStarts, input.cluster), node);
+  if (action.verb === 'bring-up')
+    cluster = withUnits(cluster, node, ({ unit }) => stoppedByReruns.includes(unit) && STOPPED);
+  cluster = whenUp(cluster, action, startedEarlier);
+  return planAction({ ...input, ...action, cluster, doneBefore: earlierPlans });
+};
+
+/** Returns why the fix leaves the plan to the operator; undefined if the plan is allowed and proved safe. */
+const reasonToSkip = (cluster: Cluster, plan: Plan): string | undefined => {
+  const [unprovedChange] = plan.risk?.kind === 'unproved' ? unprovedTexts([plan]) : [];
+  return plan.refusals[0] ?? whyUnproved(cluster, plan) ?? unprovedChange;
+};
+
 /** Plans each recommended action as if the earlier ones had worked. Refused and unproved ones go into `leftOut`. */
 const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<RolloutPlan, 'leftOut'> => {
   const actions = fixActions(input.cluster);
   // Dependants that wait for a failing unit may have been stopped by the time that its rerun succeeds.
-  const afterReruns = actions.flatMap(({ verb, target: { node } }): ActionRequest[] =>
+  const followUpBringUps = actions.flatMap(({ verb, target: { node } }): ActionRequest[] =>
     verb === 'rerun' ? [{ verb: 'bring-up', target: { kind: 'node', node } }] : [],
   );
   const plans = new Map<string, Plan>();
   const leftOut = new Map<string, RolloutPlan['leftOut'][number]>();
-  for (const action of [...actions, ...afterReruns]) {
+  for (const action of [...actions, ...followUpBringUps]) {
     const { node } = action.target;
     const name = targetName(action.target);
-    const isNeeded = actions.includes(action);
+    const isRecommended = actions.includes(action);
     if (plans.has(name) || leftOut.has(name)) continue;
     if (plans.size === TARGETS_MAX) {
-      if (isNeeded) leftOut.set(name, { target: action.target, why: `${TARGETS_MAX} steps at most` });
+      if (isRecommended) leftOut.set(name, { target: action.target, why: `${TARGETS_MAX} steps at most` });
       continue;
     }
-    const earlierOnNode = [...plans.values()].filter(({ target }) => target.node === node);
-    const stoppedByReruns = earlierOnNode.flatMap((one) => (one.verb === 'rerun' ? one.takesAlong : []));
-    if (!isNeeded && !earlierOnNode.some(({ verb }) => verb === 'rerun')) continue;
-    const startedEarlier = earlierOnNode.flatMap(({ units, starts }) => [...units, ...starts]);
-    const current = betweenTries([...plans.values()].reduce(afterStarts, input.cluster), node);
-    const projected =
-      action.verb === 'bring-up'
-        ? withUnits(current, node, ({ unit }) => stoppedByReruns.includes(unit) && STOPPED)
-        : current;
-    const plan = planAction({
-      ...input,
-      ...action,
-      cluster: whenUp(projected, action, startedEarlier),
-      doneBefore: [...plans.values()],
-    });
-    if (!isNeeded && plan.refusals.length > 0) continue;
-    const [unproved] = plan.risk?.kind === 'unproved' ? unprovedTexts([plan]) : [];
-    const why = plan.refusals[0] ?? whyUnproved(input.cluster, plan) ?? unproved;
-    if (why === undefined) plans.set(name, plan);
-    else leftOut.set(name, { target: action.target, why });
+    const earlierPlans = [...plans.values()];
+    const followsRerun = earlierPlans.some(({ verb, target }) => verb === 'rerun' && target.node === node);
+    if (!isRecommended && !followsRerun) continue;
+    const plan = planAfter(input, action, earlierPlans);
+    if (!isRecommended && plan.refusals.length > 0) continue;
+    const reason = reasonToSkip(input.cluster, plan);
+    if (reason === undefined) plans.set(name, plan);
+    else leftOut.set(name, { target: action.target, why: reason });
   }
-  const others = unconsidered(input.cluster).filter(({ target }) => !plans.has(targetName(target)));
-  return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...others] };
+  const unconsideredTargets = unconsidered(input.cluster).filter(
+    ({ target }) => !plans.has(targetName(target)),
+  );
+  return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...unconsideredTargets] };
 };
 
 const planFix = (input: Planning): RolloutPlan => {
   const { cluster, rollouts = [] } = input;
-  const { plans: safe, leftOut } = safePlans(input);
+  const { plans: provedPlans, leftOut } = safePlans(input);
   const stages: (readonly PlannedStep[])[] = [];
-  for (const stage of stagesOf(cluster, safe)) {
-    const earlier = stages.flat();
+  for (const stage of stagesOf(cluster, provedPlans)) {
+    const earlierSteps = stages.flat();
     stages.push(
       stage.map((plan) => ({
-        plan: withRestoredVotes(cluster.topology, plan, earlier),
+        plan: withRestoredVotes(cluster.topology, plan, earlierSteps),
         role: roleOf(cluster, plan),
         stage: stages.length + 1,
       })),
@@ -90,7 +99,7 @@ const planFix = (input: Planning): RolloutPlan => {
   const totals = totalsOf(stages);
   const plans = totals.steps.map(({ plan }) => plan);
   const targets = plans.map(({ target }) => target);
-  const noSteps = leftOut.length > 0 ? 'no step is proved safe' : 'no automatic fix is available';
+  const noStepsReason = leftOut.length > 0 ? 'no step is proved safe' : 'no automatic fix is available';
   return {
     ...totals,
     verb: 'fix',
@@ -101,7 +110,7 @@ const planFix = (input: Planning): RolloutPlan => {
     why: '',
     leftOut,
     quorum: worstOf(plans, plans, true),
-    refusals: [...(plans.length === 0 ? [noSteps] : []), ...conflictingRollout(targets, rollouts)],
+    refusals: [...(plans.length === 0 ? [noStepsReason] : []), ...conflictingRollout(targets, rollouts)],
   };
 };
 
@@ -118,43 +127,50 @@ export const planRequest = (input: Planning & PlanRequest): RolloutPlan => {
 export const fixBaseline = (cluster: Cluster, { steps }: RolloutPlan): Baseline => {
   const baseline = baselineOf(cluster);
   // A service may show another fault on its way back, such as a group without a leader.
-  const failing = [...cluster.services.values()].flatMap(({ name, verdict }) =>
+  const failingServices = [...cluster.services.values()].flatMap(({ name, verdict }) =>
     verdict === 'ok' ? [] : name,
   );
-  const started = steps.flatMap(({ plan: { target, starts } }) =>
+  const startedSubjects = steps.flatMap(({ plan: { target, starts } }) =>
     starts.map((unit) => `${serviceByUnit(cluster.topology, unit)?.name ?? unitLabel(unit)}@${target.node}`),
   );
-  return { ...baseline, knownProblems: new Set([...baseline.knownProblems, ...failing, ...started]) };
+  return {
+    ...baseline,
+    knownProblems: new Set([...baseline.knownProblems, ...failingServices, ...startedSubjects]),
+  };
 };
 
-/** Whether the plan achieves the `wanted` action. A bring-up of a node covers each unit that it starts. */
-const covers = (cluster: Cluster, { target, starts }: Plan, wanted: ActionRequest): boolean =>
-  target.node === wanted.target.node &&
-  (targetName(target) === targetName(wanted.target) ||
-    starts.includes(subjectUnitName(cluster, wanted.target) ?? ''));
+/** Whether the plan achieves the `recommended` action. A bring-up of a node covers each unit that it starts. */
+const covers = (cluster: Cluster, { target, starts }: Plan, recommended: ActionRequest): boolean =>
+  target.node === recommended.target.node &&
+  (targetName(target) === targetName(recommended.target) ||
+    starts.includes(subjectUnitName(cluster, recommended.target) ?? ''));
 
 /** Returns the confirmed plan, restricted to the units that still need it; or the reason why it cannot run now. */
-const refreshed = (cluster: Cluster, confirmed: Plan, wanted = fixActions(cluster)): Plan | string => {
+const refreshPlan = (
+  cluster: Cluster,
+  confirmed: Plan,
+  recommendedActions = fixActions(cluster),
+): Plan | string => {
   const { affected, refusals } = askGuard(cluster, confirmed);
-  if (!wanted.some((action) => covers(cluster, confirmed, action))) {
-    const refused = plannedSteps(cluster).find(
+  if (!recommendedActions.some((action) => covers(cluster, confirmed, action))) {
+    const refusedStep = plannedSteps(cluster).find(
       ({ isRefused, about }) => isRefused && about && targetName(about) === targetName(confirmed.target),
     );
-    return refused?.why ?? (cluster.causes.length === 0 ? 'no longer needed' : 'not needed at present');
+    return refusedStep?.why ?? (cluster.causes.length === 0 ? 'no longer needed' : 'not needed at present');
   }
-  const why = refusals[0] ?? whyUnprovedNow(cluster, confirmed);
-  if (why !== undefined) return why;
+  const reason = refusals[0] ?? whyUnprovedNow(cluster, confirmed);
+  if (reason !== undefined) return reason;
   // The dependants of a unit that keeps failing are queued at one moment and stopped at the next.
-  const queued = confirmed.leavesStopped.filter(
+  const queuedDependants = confirmed.leavesStopped.filter(
     (unit) => affected.takesAlong.includes(unit) && !isUp(unitOn(cluster, confirmed.target.node, unit)),
   );
   const starts = confirmed.starts.filter((unit) => affected.starts.includes(unit));
-  return { ...confirmed, starts, takesAlong: [...confirmed.takesAlong, ...queued] };
+  return { ...confirmed, starts, takesAlong: [...confirmed.takesAlong, ...queuedDependants] };
 };
 
 /** Returns why a confirmed step cannot run now; undefined if it can. */
 export const whyNotNow = (cluster: Cluster, confirmed: Plan): string | undefined => {
-  const current = refreshed(cluster, confirmed);
+  const current = refreshPlan(cluster, confirmed);
   return typeof current === 'string' ? current : undefined;
 };
 
@@ -167,36 +183,53 @@ export const dueFixStep = (
   steps: readonly RolloutStep[],
   running: readonly RolloutStep[],
 ): Plan | undefined => {
-  const wanted = fixActions(cluster);
+  const recommendedActions = fixActions(cluster);
   for (const { stage, plan: confirmed } of steps) {
     const mayRunInParallel = running.every(
-      (one) => one.stage === stage && one.plan.target.node !== confirmed.target.node,
+      (step) => step.stage === stage && step.plan.target.node !== confirmed.target.node,
     );
-    const plan = mayRunInParallel ? refreshed(cluster, confirmed, wanted) : undefined;
+    const plan = mayRunInParallel ? refreshPlan(cluster, confirmed, recommendedActions) : undefined;
     if (typeof plan === 'object' && (running.length === 0 || isHarmless(cluster, plan))) return plan;
   }
   return undefined;
 };
+
+/** Whether a service that depends on one of the steps has stopped logging requests. */
+const hasSilentService = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
+  silentServices(cluster).some((service) => {
+    const requiredServices = [service, ...allDependencies(cluster.topology, service)];
+    return steps.some(
+      ({ plan: { target } }) => target.kind !== 'instance' || requiredServices.includes(target.service),
+    );
+  });
+
+const isAnythingDown = ({ instances, services }: Cluster): boolean =>
+  [...instances.values(), ...services.values()].some(({ verdict }) =>
+    ['down', 'late', 'blocked'].includes(verdict),
+  );
+
+/** Whether a fault keeps an instance from being checked. */
+const hasUncheckableInstance = (cluster: Cluster): boolean =>
+  [...cluster.instances.values()].some(
+    (instance) => instance.verdict === 'unknown' && causeOf(cluster, instance) !== undefined,
+  );
+
+const isAnyStillRecommended = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
+  plannedSteps(cluster).some((nextStep) => {
+    const target = nextStep.about ?? nextStep.action?.target;
+    return target !== undefined && steps.some(({ plan }) => targetName(target) === targetName(plan.target));
+  });
 
 /** Whether nothing is down or recovering, no requests fail, and none of these steps is recommended any more. */
 export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   cluster.oldMs === undefined &&
   cluster.verdict !== 'down' &&
   failedSharesOf(cluster).size === 0 &&
-  !silentServices(cluster).some((service) => {
-    const used = [service, ...allDependencies(cluster.topology, service)];
-    return steps.some(({ plan: { target } }) => target.kind !== 'instance' || used.includes(target.service));
-  }) &&
+  !hasSilentService(cluster, steps) &&
   !isRecovering(cluster) &&
-  [...cluster.instances.values(), ...cluster.services.values()].every(
-    ({ verdict }) => !['down', 'late', 'blocked'].includes(verdict),
-  ) &&
-  [...cluster.instances.values()].every(
-    (instance) => instance.verdict !== 'unknown' || causeOf(cluster, instance) === undefined,
-  ) &&
-  !plannedSteps(cluster).some(({ action, about = action?.target }) =>
-    steps.some(({ plan }) => about !== undefined && targetName(about) === targetName(plan.target)),
-  );
+  !isAnythingDown(cluster) &&
+  !hasUncheckableInstance(cluster) &&
+  !isAnyStillRecommended(cluster, steps);
 
 /** Whether something is starting or recovering, so that the outage may end without another step. */
 export const isRecovering = (cluster: Cluster): boolean =>

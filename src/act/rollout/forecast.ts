@@ -25,10 +25,10 @@ const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readon
 
 const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast => {
   const { expected, needed } = forecast;
-  const plus = (count: number): number => Math.min(expected, count + votes);
-  const now = plus(forecast.now);
+  const addVotes = (count: number): number => Math.min(expected, count + votes);
+  const now = addVotes(forecast.now);
   const during = Math.min(now, forecast.during + votes);
-  return { ...forecast, now, during, after: plus(forecast.after), breaks: during < needed };
+  return { ...forecast, now, during, after: addVotes(forecast.after), breaks: during < needed };
 };
 
 /**
@@ -36,14 +36,15 @@ const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast 
  * not type a name for it. Should the votes not come back, the step is refused when its turn comes.
  */
 export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: readonly PlannedStep[]): Plan => {
-  const restored = earlier.flatMap((step) => restoredGroups(topology, step));
-  if (restored.length === 0) return plan;
+  const restoredServices = earlier.flatMap((step) => restoredGroups(topology, step));
+  if (restoredServices.length === 0) return plan;
   const quorum = plan.quorum.map((forecast) =>
-    withMoreVotes(forecast, restored.filter((service) => service === forecast.service).length),
+    withMoreVotes(forecast, restoredServices.filter((service) => service === forecast.service).length),
   );
-  const broke = plan.quorum.some(({ breaks }) => breaks);
+  const brokeQuorum = plan.quorum.some(({ breaks }) => breaks);
   // Units that stay stopped are a risk that no restored vote removes.
-  if (!broke || plan.skips !== undefined || quorum.some(({ breaks }) => breaks)) return { ...plan, quorum };
+  if (!brokeQuorum || plan.skips !== undefined || quorum.some(({ breaks }) => breaks))
+    return { ...plan, quorum };
   if (quorum.some(({ doubt }) => doubt !== undefined))
     return { ...plan, quorum, users: [], risk: { kind: 'unknown-votes' } };
   const { typed, risk: _, ...fields } = plan;
@@ -54,58 +55,69 @@ export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: reado
 
 /** Gives all parallel steps the highest risk among them, because each runs while the others are down. */
 export const withSharedRisk = (steps: readonly PlannedStep[]): readonly PlannedStep[] => {
-  const worst = highestRisk(steps.map(({ plan }) => plan));
+  const sharedRisk = highestRisk(steps.map(({ plan }) => plan));
   return steps.map((step) =>
-    isHigherRisk(worst.risk, step.plan.risk) ? { ...step, plan: { ...step.plan, ...worst } } : step,
+    isHigherRisk(sharedRisk.risk, step.plan.risk) ? { ...step, plan: { ...step.plan, ...sharedRisk } } : step,
   );
 };
 
 /** Returns the highest risk of the plans, and the name that the operator must type to accept it. */
 export const highestRisk = (plans: readonly Plan[]): Pick<Plan, 'typed' | 'risk'> => {
-  const [worst] = plans
+  const [riskiestPlan] = plans
     .filter(({ typed }) => typed !== undefined)
     .toSorted((a, b) => riskRank(a.risk) - riskRank(b.risk));
-  return worst === undefined ? {} : { typed: worst.typed, risk: highestOf(plans.map(({ risk }) => risk)) };
+  return riskiestPlan === undefined
+    ? {}
+    : { typed: riskiestPlan.typed, risk: highestOf(plans.map(({ risk }) => risk)) };
 };
 
 /** Returns the votes that an action adds or removes for good, without those that other actions take away meanwhile. */
-const gainOf = ({ now, after, away = [] }: QuorumForecast): number => after - (now - away.length);
+const voteGainOf = ({ now, after, away = [] }: QuorumForecast): number => after - (now - away.length);
 
 /**
  * Returns one forecast for each quorum group: the votes before the rollout, at its worst step, and after it.
- * `independent` has each step planned without the others. If the verb `interrupts`, the quorum is judged at the worst
- * step, and otherwise at the end.
+ * `independentPlans` has each step planned without the others. If the verb `interrupts`, the quorum is evaluated at the
+ * worst step, and otherwise at the end.
  */
 export const worstOf = (
   plans: readonly Plan[],
-  independent: readonly Plan[],
+  independentPlans: readonly Plan[],
   interrupts: boolean,
 ): readonly QuorumForecast[] => {
-  const worst = new Map<ServiceName, QuorumForecast>();
+  const worstByService = new Map<ServiceName, QuorumForecast>();
   for (const forecast of plans.flatMap(({ quorum }) => quorum)) {
-    const known = worst.get(forecast.service);
-    if (known === undefined || forecast.during < known.during) worst.set(forecast.service, forecast);
+    const worstSoFar = worstByService.get(forecast.service);
+    if (worstSoFar === undefined || forecast.during < worstSoFar.during)
+      worstByService.set(forecast.service, forecast);
   }
-  return [...worst.values()].map((forecast) => {
+  return [...worstByService.values()].map((forecast) => {
     const { service, expected, needed } = forecast;
     // Several targets on one node are a single vote.
     const byNode = new Map(
-      independent.flatMap(({ target, quorum }) =>
-        quorum.filter((one) => one.service === service).map((one) => [target.node, one] as const),
+      independentPlans.flatMap(({ target, quorum }) =>
+        quorum
+          .filter((stepForecast) => stepForecast.service === service)
+          .map((stepForecast) => [target.node, stepForecast] as const),
       ),
     );
     const forecasts = [...byNode.values()];
-    const now = Math.min(forecast.now, ...forecasts.map((one) => one.now));
-    const away = Math.max(0, ...forecasts.map((one) => one.away?.length ?? 0));
-    const sum = forecasts.reduce((votes, one) => votes + gainOf(one), now - away);
-    const after = Math.min(expected, Math.max(0, sum));
-    const doubt = forecasts.find((one) => one.doubt !== undefined)?.doubt;
+    const votesNow = Math.min(forecast.now, ...forecasts.map((stepForecast) => stepForecast.now));
+    const votesDownElsewhere = Math.max(
+      0,
+      ...forecasts.map((stepForecast) => stepForecast.away?.length ?? 0),
+    );
+    const sum = forecasts.reduce(
+      (votes, stepForecast) => votes + voteGainOf(stepForecast),
+      votesNow - votesDownElsewhere,
+    );
+    const votesAfter = Math.min(expected, Math.max(0, sum));
+    const uncertainty = forecasts.find((stepForecast) => stepForecast.doubt !== undefined)?.doubt;
     return {
       ...forecast,
-      ...(doubt !== undefined && { doubt }),
-      now,
-      after,
-      breaks: interrupts ? forecast.breaks : after < needed,
+      ...(uncertainty !== undefined && { doubt: uncertainty }),
+      now: votesNow,
+      after: votesAfter,
+      breaks: interrupts ? forecast.breaks : votesAfter < needed,
     };
   });
 };

@@ -49,54 +49,60 @@ const problemsOf = (cluster: Cluster): readonly string[] => [
   ),
 ];
 
-const isCurrent = ({ replica }: InstanceState): boolean => replica?.standing === 'current';
+const isUpToDate = ({ replica }: InstanceState): boolean => replica?.standing === 'current';
 
 const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
   new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
 
 /**
- * Records the present state, and keeps whatever was better in the baseline `before`. The votes of `repaired` targets
+ * Records the present state, and keeps whatever was better in the baseline `previous`. The votes of `repaired` targets
  * count even if no poll shows them yet, because the next batch relies on them.
  */
 export const baselineOf = (
   cluster: Cluster,
-  before?: Baseline,
+  previous?: Baseline,
   repaired: readonly ActionTarget[] = [],
 ): Baseline => {
   const quorums = [...cluster.services.values()].flatMap(({ name, quorum }) => {
     if (quorum === undefined) return [];
-    const known = before?.quorums.get(name);
+    const previousQuorum = previous?.quorums.get(name);
     const repairedMembers = repaired.filter(
       (target) =>
         target.kind === 'instance' && target.service === name && quorum.members.includes(target.node),
     );
     const voters = new Set([
-      ...(known?.voters ?? []),
+      ...(previousQuorum?.voters ?? []),
       ...votersOf(cluster, quorum),
       ...repairedMembers.map(({ node }) => node),
     ]);
-    return [[name, { voters, held: quorum.standing === 'held' || known?.held === true }] as const];
+    return [[name, { voters, held: quorum.standing === 'held' || previousQuorum?.held === true }] as const];
   });
-  const healthy = [...cluster.instances.values()].filter(passesChecks).map(({ id }) => id);
+  const healthyIds = [...cluster.instances.values()].filter(passesChecks).map(({ id }) => id);
   const isRepaired = ({ service, node }: InstanceState): boolean =>
     repaired.some(
       (target) => target.node === node && (target.kind !== 'instance' || target.service === service),
     );
   // A restarted replica must catch up too, unless the checks never show any replica of its group as current.
   const isProvable = ({ service }: InstanceState): boolean =>
-    membersOf(cluster, service).some((one) => isCurrent(one) || before?.current.has(one.id));
-  const current = [...cluster.instances.values()]
-    .filter((one) => isCurrent(one) || (one.replica !== undefined && isRepaired(one) && isProvable(one)))
+    membersOf(cluster, service).some(
+      (instance) => isUpToDate(instance) || previous?.current.has(instance.id),
+    );
+  const upToDateIds = [...cluster.instances.values()]
+    .filter(
+      (instance) =>
+        isUpToDate(instance) ||
+        (instance.replica !== undefined && isRepaired(instance) && isProvable(instance)),
+    )
     .map(({ id }) => id);
   return {
-    current: new Set([...(before?.current ?? []), ...current]),
+    current: new Set([...(previous?.current ?? []), ...upToDateIds]),
     primaries: [...cluster.instances.values()].filter(
-      (one) => isRepaired(one) && isAwaitedLeader(cluster, one),
+      (instance) => isRepaired(instance) && isAwaitedLeader(cluster, instance),
     ),
     quorums: new Map(quorums),
-    knownProblems: before?.knownProblems ?? new Set(problemsOf(cluster)),
-    failedShares: before?.failedShares ?? failedSharesOf(cluster),
-    healthy: new Set([...(before?.healthy ?? []), ...healthy]),
+    knownProblems: previous?.knownProblems ?? new Set(problemsOf(cluster)),
+    failedShares: previous?.failedShares ?? failedSharesOf(cluster),
+    healthy: new Set([...(previous?.healthy ?? []), ...healthyIds]),
   };
 };
 
@@ -105,15 +111,15 @@ const reportsVotes = ({ target }: CheckFacts): boolean =>
 
 /**
  * Whether a check has reported the member's state since `sinceMs`. A member without a leader answers 503 together with
- * its Raft state. That answer counts too, because the leader that it waits for may never come.
+ * its Raft state. That response counts too, because the leader that it waits for may never come.
  */
-const hasAnsweredSince = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
+const hasRespondedSince = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
   last !== undefined &&
   last.atMs >= sinceMs &&
   (last.ok || (isAnswer(last.failure.kind) && readAnswer(target.spec, last).raft !== undefined));
 
 /**
- * Returns the first member whose vote is counted, but not confirmed by an answer since `sinceMs`. A vote is still
+ * Returns the first member whose vote is counted, but not confirmed by a response since `sinceMs`. A vote is still
  * counted during the first failed polls, and polls from before the end of the batch do not show its effect on the other
  * members.
  */
@@ -126,100 +132,145 @@ const unconfirmedVoter = (
     const member = cluster.instances.get(instanceId(service, node));
     if (member?.raft === undefined) return false;
     const polls = member.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? []).filter(reportsVotes);
-    return polls.some((check) => !hasAnsweredSince(check, sinceMs));
+    return polls.some((check) => !hasRespondedSince(check, sinceMs));
   });
 
-/** Returns what the gate waits for in one quorum group; undefined if the group has all the votes that are `wanted`. */
+/** Returns what the gate waits for in one quorum group; undefined if the group has all the votes that are `required`. */
 const quorumObjection = (
   quorum: QuorumState,
-  wanted: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
+  required: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
   cluster: Cluster,
   sinceMs: number,
 ): string | undefined => {
   const { service, votes, expected, standing, faults } = quorum;
-  const goal = `waiting for ${wanted.voters.size} of ${expected} votes`;
-  if (!wanted.voters.isSubsetOf(votersOf(cluster, quorum))) {
-    return `${goal}: ${service} has ${votes}`;
+  const waitText = `waiting for ${required.voters.size} of ${expected} votes`;
+  if (!required.voters.isSubsetOf(votersOf(cluster, quorum))) {
+    return `${waitText}: ${service} has ${votes}`;
   }
-  if (wanted.held && standing !== 'held') return `${goal}: ${service} has no quorum`;
-  if (wanted.held && faults.some((fault) => fault.kind === 'no-leader')) {
-    return `${goal}: ${service} has no leader`;
+  if (required.held && standing !== 'held') return `${waitText}: ${service} has no quorum`;
+  if (required.held && faults.some((fault) => fault.kind === 'no-leader')) {
+    return `${waitText}: ${service} has no leader`;
   }
-  const unconfirmed = unconfirmedVoter(quorum, cluster, sinceMs);
-  return unconfirmed === undefined ? undefined : `${goal}: ${service} on ${unconfirmed} has not answered yet`;
+  const unconfirmedNode = unconfirmedVoter(quorum, cluster, sinceMs);
+  return unconfirmedNode === undefined
+    ? undefined
+    : `${waitText}: ${service} on ${unconfirmedNode} has not answered yet`;
 };
 
 /**
- * Whether the member is blocked by an old fault on a node of the `next` batch. Its vote cannot come back before that
+ * Whether the member is blocked by an old fault on a node of the next batch. Its vote cannot come back before that
  * batch has run, so the gate must not wait for it.
  */
-const waitsForNext = (
+const waitsForNextBatch = (
   member: InstanceState | undefined,
   { knownProblems }: Baseline,
-  next: readonly NodeName[],
+  nextNodes: readonly NodeName[],
 ): boolean => {
   const { service, node } = member?.blockedBy ?? {};
   if (service === undefined || node === undefined) return false;
-  return node === member?.node && next.includes(node) && knownProblems.has(instanceId(service, node));
+  return node === member?.node && nextNodes.includes(node) && knownProblems.has(instanceId(service, node));
 };
+
+// Each of the following functions tests one condition of the gate, and returns what the gate waits for, if anything.
+
+const votesObjection = (
+  baseline: Baseline,
+  cluster: Cluster,
+  sinceMs: number,
+  nextNodes: readonly NodeName[],
+): string | undefined => {
+  for (const { name, quorum } of cluster.services.values()) {
+    const required = baseline.quorums.get(name);
+    if (quorum === undefined || required === undefined) continue;
+    const voters = [...required.voters].filter(
+      (node) => !waitsForNextBatch(cluster.instances.get(instanceId(name, node)), baseline, nextNodes),
+    );
+    const objection = quorumObjection(quorum, { ...required, voters: new Set(voters) }, cluster, sinceMs);
+    if (objection !== undefined) return objection;
+  }
+  return undefined;
+};
+
+const healthObjection = (
+  baseline: Baseline,
+  cluster: Cluster,
+  touchedNodes: ReadonlySet<NodeName>,
+): string | undefined => {
+  const unhealthy = [...cluster.instances.values()].find(
+    (instance) =>
+      !passesChecks(instance) && touchedNodes.has(instance.node) && baseline.healthy.has(instance.id),
+  );
+  if (unhealthy === undefined) return undefined;
+  const text = reasonText(unhealthy.reason);
+  const detail = text === '' || text === unhealthy.verdict ? '' : `, ${text}`;
+  return `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${detail}`;
+};
+
+const promotionObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
+  const primary = baseline.primaries.find(
+    (instance) =>
+      isAwaitedLeader(cluster, instance) &&
+      (cluster.services.get(instance.service)?.quorum?.needed ?? 1) === 1,
+  );
+  return primary && `waiting for ${primary.service} on ${primary.node} to become the primary`;
+};
+
+const replicationObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
+  const replica = [...cluster.instances.values()].find(
+    (instance) =>
+      baseline.healthy.has(instance.id) &&
+      baseline.current.has(instance.id) &&
+      instance.raft !== 'leader' &&
+      !isUpToDate(instance),
+  );
+  return replica && `waiting for ${replica.service} on ${replica.node} to catch up with its leader`;
+};
+
+const requestsObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
+  const failures = worseRequests(cluster, baseline.failedShares);
+  return failures === undefined ? undefined : `waiting for requests to succeed: ${failures}`;
+};
+
+const newProblemObjection = ({ knownProblems }: Baseline, cluster: Cluster): string | undefined => {
+  const isNew = ({ subjects, isRestartSeries }: Finding): boolean =>
+    !isRestartSeries && subjects.some((subject) => !knownProblems.has(subjectName(subject)));
+  const problem =
+    cluster.causes.find(isNew) ??
+    cluster.warnings.find(({ id, verdict }) => verdict === 'down' && !knownProblems.has(id));
+  return problem && `waiting for ${problem.where}: ${causeText(problem)}, which is a new problem`;
+};
+
+const sshObjection = (cluster: Cluster, nextNodes: readonly NodeName[]): string | undefined => {
+  const unreachableNodes = nextNodes.filter((node) => !isLinkUp(cluster, node));
+  return unreachableNodes.length > 0 ? `waiting for ssh to ${sentenceList(unreachableNodes)}` : undefined;
+};
+
+const accessLogObjection = (cluster: Cluster, sinceMs: number): string | undefined =>
+  awaitsRequests(cluster, sinceMs) ? 'waiting for the access logs to show the result' : undefined;
 
 /**
  * Returns what the gate waits for; undefined if it is open. The gate requires, by polls since `sinceMs`, that every
- * group has its votes, that instances on the `touched` nodes are healthy if they were before, that replicas have caught
- * up, that no new problem has appeared, that real requests succeed, and that ssh to the `next` nodes is up.
+ * group has its votes, that instances on the `touchedNodes` are healthy if they were before, that replicas have caught
+ * up, that no new problem has appeared, that real requests succeed, and that ssh to the `nextNodes` is up.
  */
 export const whyGateIsClosed = (
   baseline: Baseline,
   cluster: Cluster,
   sinceMs: number,
-  touched: ReadonlySet<NodeName>,
-  next: readonly NodeName[],
+  touchedNodes: ReadonlySet<NodeName>,
+  nextNodes: readonly NodeName[],
 ): string | undefined => {
   if (cluster.oldMs !== undefined) return 'waiting for new answers';
-  for (const { name, quorum } of cluster.services.values()) {
-    const wanted = baseline.quorums.get(name);
-    if (quorum === undefined || wanted === undefined) continue;
-    const voters = [...wanted.voters].filter(
-      (node) => !waitsForNext(cluster.instances.get(instanceId(name, node)), baseline, next),
-    );
-    const objection = quorumObjection(quorum, { ...wanted, voters: new Set(voters) }, cluster, sinceMs);
-    if (objection !== undefined) return objection;
-  }
-  const unhealthy = [...cluster.instances.values()].find(
-    (one) => !passesChecks(one) && touched.has(one.node) && baseline.healthy.has(one.id),
+  return (
+    votesObjection(baseline, cluster, sinceMs, nextNodes) ??
+    healthObjection(baseline, cluster, touchedNodes) ??
+    promotionObjection(baseline, cluster) ??
+    replicationObjection(baseline, cluster) ??
+    requestsObjection(baseline, cluster) ??
+    newProblemObjection(baseline, cluster) ??
+    sshObjection(cluster, nextNodes) ??
+    accessLogObjection(cluster, sinceMs)
   );
-  if (unhealthy !== undefined) {
-    const text = reasonText(unhealthy.reason);
-    const why = text === '' || text === unhealthy.verdict ? '' : `, ${text}`;
-    return `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`;
-  }
-  const unpromoted = baseline.primaries.find(
-    (one) => isAwaitedLeader(cluster, one) && (cluster.services.get(one.service)?.quorum?.needed ?? 1) === 1,
-  );
-  if (unpromoted !== undefined)
-    return `waiting for ${unpromoted.service} on ${unpromoted.node} to become the primary`;
-  const lagging = [...cluster.instances.values()].find(
-    (one) =>
-      baseline.healthy.has(one.id) &&
-      baseline.current.has(one.id) &&
-      one.raft !== 'leader' &&
-      !isCurrent(one),
-  );
-  if (lagging !== undefined)
-    return `waiting for ${lagging.service} on ${lagging.node} to catch up with its leader`;
-  const failures = worseRequests(cluster, baseline.failedShares);
-  if (failures !== undefined) return `waiting for requests to succeed: ${failures}`;
-  const isNew = ({ subjects, isRestartSeries }: Finding): boolean =>
-    !isRestartSeries && subjects.some((one) => !baseline.knownProblems.has(subjectName(one)));
-  const newProblem =
-    cluster.causes.find(isNew) ??
-    cluster.warnings.find(({ id, verdict }) => verdict === 'down' && !baseline.knownProblems.has(id));
-  if (newProblem !== undefined) {
-    return `waiting for ${newProblem.where}: ${causeText(newProblem)}, which is a new problem`;
-  }
-  const unreachable = next.filter((node) => !isLinkUp(cluster, node));
-  if (unreachable.length > 0) return `waiting for ssh to ${sentenceList(unreachable)}`;
-  return awaitsRequests(cluster, sinceMs) ? 'waiting for the access logs to show the result' : undefined;
 };
 
 /**
@@ -231,15 +282,17 @@ export const unrepairedObjection = (
   finished: readonly ActionTarget[],
   due: readonly Plan[],
 ): string | undefined => {
-  const interrupted = due.flatMap(({ target, changes }) =>
+  const interruptedInstances = due.flatMap(({ target, changes }) =>
     instancesWith(cluster, target.node, interruptedUnits(changes)),
   );
   const isNeeded = ({ service }: InstanceState): boolean =>
-    interrupted.some((one) => one.service === service) &&
-    !membersOf(cluster, service).some((one) => canTakeOver(one) && !interrupted.includes(one));
-  const faulty = finished
+    interruptedInstances.some((instance) => instance.service === service) &&
+    !membersOf(cluster, service).some(
+      (instance) => canTakeOver(instance) && !interruptedInstances.includes(instance),
+    );
+  const faultyInstance = finished
     .flatMap((target) => instancesOfTarget(cluster, target))
-    .find((one) => one.degradedBy === 'fault' && isNeeded(one));
-  if (faulty === undefined || due.every(({ typed }) => typed !== undefined)) return undefined;
-  return `waiting for ${faulty.service} on ${faulty.node}: ${reasonText(faulty.reason)}`;
+    .find((instance) => instance.degradedBy === 'fault' && isNeeded(instance));
+  if (faultyInstance === undefined || due.every(({ typed }) => typed !== undefined)) return undefined;
+  return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${reasonText(faultyInstance.reason)}`;
 };

@@ -39,10 +39,10 @@ export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
   if (target.kind === 'step') return 'plain';
   if (target.kind === 'node') {
     // Everything on the node restarts with it, so one leader there is enough.
-    const leads = [...cluster.services.values()].some(
+    const hostsLeader = [...cluster.services.values()].some(
       ({ quorum, primaries }) => quorum?.leader === target.node || primaries?.nodes.includes(target.node),
     );
-    return leads ? 'leader' : 'plain';
+    return hostsLeader ? 'leader' : 'plain';
   }
   const instance = instanceAt(cluster, target);
   // While this leader still leads, restarting another member may take a vote that the real group needs.
@@ -82,16 +82,16 @@ export const inOrder = <T>(
 export const orderSummary = (roles: readonly StepRole[]): string => {
   if (roles.length < 2) return '';
   const isMixed = new Set(roles).size > 1;
-  const leaders = roles.filter((role) => role === 'leader').length > 1 ? 'leaders' : 'the leader';
-  const last = [
-    ...(roles.includes('leader') ? [leaders] : []),
+  const leaderLabel = roles.filter((role) => role === 'leader').length > 1 ? 'leaders' : 'the leader';
+  const lastLabels = [
+    ...(roles.includes('leader') ? [leaderLabel] : []),
     ...(roles.includes('jump-host') ? ['the jump host'] : []),
     ...(roles.includes('own-host') ? ['this host'] : []),
   ];
   const rules = [
     ...(isMixed && roles.includes('down') ? ['what is already down first'] : []),
     ...(isMixed && roles.includes('alone') ? ['the isolated leader before the others'] : []),
-    ...(last.length > 0 ? [`${sentenceList(last)} last`] : []),
+    ...(lastLabels.length > 0 ? [`${sentenceList(lastLabels)} last`] : []),
   ];
   return rules.join(', ');
 };
@@ -104,7 +104,7 @@ export const isHarmless = (cluster: Cluster, { target, changes }: Plan): boolean
 const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly ServiceName[] =>
   [...units, ...starts].flatMap((unit) => {
     const service = serviceAt(cluster, target.node, unit);
-    // A replica that starts beside its primary may win the race, with an older copy.
+    // A replica that starts together with its primary may win the race, with an older copy.
     if (service === undefined || isAsync(service)) return [];
     return (service.quorum ?? peerPortOf(service)) !== undefined ? service.name : [];
   });
@@ -120,24 +120,26 @@ export const stagesOf = (cluster: Cluster, plans: readonly Plan[]): readonly (re
   );
   let stages: Plan[][] = [];
   for (const plan of plans) {
-    const isHere = ({ target }: Plan): boolean => target.node === plan.target.node;
+    const isOnSameNode = ({ target }: Plan): boolean => target.node === plan.target.node;
     const isPeer = (other: Plan): boolean =>
-      !isHere(other) && groups.get(other)?.some((name) => groups.get(plan)?.includes(name)) === true;
+      !isOnSameNode(other) && groups.get(other)?.some((name) => groups.get(plan)?.includes(name)) === true;
     const peerStage = stages.findIndex((stage) => stage.some(isPeer));
-    const moved = stages.slice(peerStage + 1).flatMap((stage) => stage.filter(isHere));
-    if (peerStage < 0 || !moved.every((one) => isHarmless(cluster, one))) {
+    const plansToMove = stages.slice(peerStage + 1).flatMap((stage) => stage.filter(isOnSameNode));
+    if (peerStage < 0 || !plansToMove.every((other) => isHarmless(cluster, other))) {
       stages.push([plan]);
       continue;
     }
     stages = stages
       .map((stage, index) =>
-        index === peerStage ? [...stage, ...moved, plan] : stage.filter((one) => !moved.includes(one)),
+        index === peerStage
+          ? [...stage, ...plansToMove, plan]
+          : stage.filter((other) => !plansToMove.includes(other)),
       )
       .filter((stage) => stage.length > 0);
   }
   // Every node begins its first step before any begins its second.
   return stages.map((stage) => {
     const plansByNode = [...Map.groupBy(stage, ({ target }) => target.node).values()];
-    return stage.flatMap((_, turn) => plansByNode.flatMap((chain) => chain[turn] ?? []));
+    return stage.flatMap((_, position) => plansByNode.flatMap((nodePlans) => nodePlans[position] ?? []));
   });
 };

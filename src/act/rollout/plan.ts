@@ -73,7 +73,7 @@ const planIncluding = (plan: Plan, plans: readonly Plan[]): Plan | undefined =>
       plan.units.every((unit) => takesAlong.includes(unit)),
   );
 
-const unique = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
+const uniqueTargets = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
   ...new Map(targets.map((target) => [targetName(target), target])).values(),
 ];
 
@@ -91,8 +91,8 @@ export const conflictingRollout = (
     plan.steps.every((step) => step.plan.isJob)
       ? plan.targets.some((target) => names.has(targetName(target)))
       : plan.targets.some(({ node }) => nodes.has(node));
-  const other = rollouts.find((rollout) => !hasEnded(rollout) && overlaps(rollout));
-  return other === undefined ? [] : [`${rolloutName(other.plan)} is still running`];
+  const conflict = rollouts.find((rollout) => !hasEnded(rollout) && overlaps(rollout));
+  return conflict === undefined ? [] : [`${rolloutName(conflict.plan)} is still running`];
 };
 
 /** Whether the target does no work, and systemd's next attempt would fail like the last ones. */
@@ -102,19 +102,91 @@ const isTargetDown = (cluster: Cluster, target: ActionTarget): boolean => {
 };
 
 /** Whether the target's group has its quorum as soon as this member is back, whatever the others do. */
-const oneIsEnough = ({ services }: Cluster, target: ActionTarget): boolean => {
+const restoresQuorumAlone = ({ services }: Cluster, target: ActionTarget): boolean => {
   const quorum = target.kind === 'instance' ? services.get(target.service)?.quorum : undefined;
   return quorum === undefined || quorum.votes + 1 >= quorum.needed;
+};
+
+/** Plans one target, assuming that the `parallelPlans` are running and that those in `doneBefore` have succeeded. */
+const planStep = (
+  input: RolloutInput,
+  target: ActionTarget,
+  parallelPlans: readonly Plan[],
+  doneBefore: readonly Plan[] = [],
+): Plan => {
+  const { verb, cluster, running = [] } = input;
+  const isElsewhere = (plan: Plan): boolean => plan.target.node !== target.node;
+  const concurrentActions = parallelPlans.filter(isElsewhere).map(asRunning);
+  // Targets on one node run in sequence, so only units that stay down are still missing when the next one runs.
+  const stoppedBefore = verbs[verb].leavesDown ? parallelPlans.filter((plan) => !isElsewhere(plan)) : [];
+  return planAction({
+    ...input,
+    cluster: doneBefore.reduce(afterStarts, cluster),
+    doneBefore,
+    target,
+    running: [...running, ...concurrentActions],
+    stoppedBefore,
+  });
+};
+
+/** Returns the targets that get no step of their own, each with the reason. */
+const skippedTargets = (
+  { verb, cluster }: RolloutInput,
+  plans: readonly Plan[],
+  gated: boolean,
+): RolloutPlan['leftOut'] => {
+  const isOnStandby = ({ target }: Plan): boolean =>
+    target.kind === 'instance' && isStandby(instanceAt(cluster, target));
+  return plans.flatMap((plan) => {
+    const { target } = plan;
+    const coveringPlan = planIncluding(plan, plans);
+    if (coveringPlan !== undefined)
+      return [{ target, why: `already included with ${unitLabel(coveringPlan.unit)}` }];
+    if (canRoll(verb) && isOnStandby(plan) && !plans.every(isOnStandby))
+      return [{ target, why: 'on standby: it runs on another node' }];
+    // Without gates the targets do not depend on each other, so a refused one is left out and the rest still runs.
+    const isRefused =
+      !gated && plan.refusals.length > 0 && plans.some(({ refusals }) => refusals.length === 0);
+    return isRefused ? [{ target, why: plan.refusals[0] ?? '' }] : [];
+  });
+};
+
+/** Divides independently made plans into batches, and plans each one again if other steps affect it. */
+const planBatches = (
+  input: RolloutInput,
+  plans: readonly Plan[],
+  batchSize: number,
+): readonly (readonly PlannedStep[])[] => {
+  const { cluster } = input;
+  const batches: (readonly PlannedStep[])[] = [];
+  for (let offset = 0; offset < plans.length; offset += batchSize) {
+    const earlierSteps = batches.flat();
+    const doneBefore = earlierSteps.map((step) => step.plan);
+    const batch: PlannedStep[] = [];
+    for (const plan of plans.slice(offset, offset + batchSize)) {
+      const parallelPlans = batch.map((step) => step.plan);
+      // Earlier steps matter only if they remove a risk or restore a quorum.
+      const isIndependent =
+        parallelPlans.length === 0 && plan.risk === undefined && !plan.quorum.some(({ breaks }) => breaks);
+      const adjustedPlan = isIndependent ? plan : planStep(input, plan.target, parallelPlans, doneBefore);
+      batch.push({
+        plan: withRestoredVotes(cluster.topology, adjustedPlan, earlierSteps),
+        role: roleOf(cluster, plan),
+      });
+    }
+    batches.push(withSharedRisk(batch));
+  }
+  return batches;
 };
 
 /**
  * Plans several targets. If `gated`, each batch waits until the previous one is healthy; otherwise all start at once.
  */
 const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
-  const { verb, name, cluster, running = [], rollouts = [] } = input;
-  const { interrupts = false, leavesDown = false } = verbs[verb];
+  const { verb, name, cluster, rollouts = [] } = input;
+  const { interrupts = false } = verbs[verb];
   const batch = Math.max(1, Math.floor(input.batch));
-  const targets = unique(input.targets);
+  const targets = uniqueTargets(input.targets);
   const request: RolloutRequest = { verb, targets, name, batch, ...(input.own && { own: input.own }) };
   if (targets.length === 0 || targets.length > TARGETS_MAX) {
     const refusal =
@@ -122,63 +194,17 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     return { ...request, ...totalsOf([]), leftOut: [], quorum: [], why: '', gated, refusals: [refusal] };
   }
 
-  const planStep = (
-    target: ActionTarget,
-    parallel: readonly Plan[],
-    doneBefore: readonly Plan[] = [],
-  ): Plan => {
-    const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
-    const others = parallel.filter(isElsewhere).map(asRunning);
-    // Targets on one node run in sequence, so only units that stay down are still missing when the next one runs.
-    const stoppedBefore = leavesDown ? parallel.filter((other) => !isElsewhere(other)) : [];
-    return planAction({
-      ...input,
-      cluster: doneBefore.reduce(afterStarts, cluster),
-      doneBefore,
-      verb,
-      target,
-      running: [...running, ...others],
-      stoppedBefore,
-    });
-  };
-  const separate = targets.map((target) => planStep(target, []));
+  const unorderedPlans = targets.map((target) => planStep(input, target, []));
   // An ad hoc command runs everywhere at once, so its nodes keep the order of the inventory.
-  const independent = isAdHoc(input.own) ? separate : inOrder(cluster, separate, (plan) => plan);
-  const standsBy = (target: ActionTarget): boolean =>
-    target.kind === 'instance' && isStandby(instanceAt(cluster, target));
-  const leftOut = independent.flatMap((one) => {
-    const including = planIncluding(one, independent);
-    if (including !== undefined)
-      return [{ target: one.target, why: `already included with ${unitLabel(including.unit)}` }];
-    if (canRoll(verb) && standsBy(one.target) && !targets.every(standsBy))
-      return [{ target: one.target, why: 'on standby: it runs on another node' }];
-    // Without gates the targets do not depend on each other, so a refused one is left out and the rest still runs.
-    const isRefused =
-      !gated && one.refusals.length > 0 && independent.some(({ refusals }) => refusals.length === 0);
-    return isRefused ? [{ target: one.target, why: one.refusals[0] ?? '' }] : [];
-  });
-  const kept = independent.filter((one) => !leftOut.some(({ target }) => target === one.target));
-
-  const size = gated ? batch : Math.max(1, kept.length);
-  const batches: (readonly PlannedStep[])[] = [];
-  for (let from = 0; from < kept.length; from += size) {
-    const earlier = batches.flat();
-    const doneBefore = earlier.map((step) => step.plan);
-    const parallel: PlannedStep[] = [];
-    for (const one of kept.slice(from, from + size)) {
-      const others = parallel.map((step) => step.plan);
-      // Earlier steps matter only if they remove a risk or restore a quorum.
-      const isIndependent =
-        others.length === 0 && one.risk === undefined && !one.quorum.some(({ breaks }) => breaks);
-      const planned = isIndependent ? one : planStep(one.target, others, doneBefore);
-      parallel.push({
-        plan: withRestoredVotes(cluster.topology, planned, earlier),
-        role: roleOf(cluster, one),
-      });
-    }
-    batches.push(withSharedRisk(parallel));
-  }
-  const totals = totalsOf(batches);
+  const independentPlans = isAdHoc(input.own)
+    ? unorderedPlans
+    : inOrder(cluster, unorderedPlans, (plan) => plan);
+  const leftOut = skippedTargets(input, independentPlans, gated);
+  const includedPlans = independentPlans.filter(
+    (plan) => !leftOut.some(({ target }) => target === plan.target),
+  );
+  const batchSize = gated ? batch : Math.max(1, includedPlans.length);
+  const totals = totalsOf(planBatches(input, includedPlans, batchSize));
   const plans = totals.steps.map((step) => step.plan);
   return {
     ...request,
@@ -188,7 +214,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     gated,
     leftOut,
     why: interrupts ? orderSummary(totals.steps.map(({ role }) => role)) : '',
-    quorum: worstOf(plans, kept, interrupts),
+    quorum: worstOf(plans, includedPlans, interrupts),
     // Without gates, the last step was planned with all the others down, so its forecast covers them.
     users: gated ? totals.users : (plans.at(-1)?.users ?? []),
     refusals: [
@@ -201,19 +227,23 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
 
 /** Plans the steps in the order in which they would run now. */
 export const planRollout = (input: RolloutInput): RolloutPlan => {
-  const [target, ...others] = unique(input.targets);
-  if (target !== undefined && others.length === 0) return rolloutOfOne(planAction({ ...input, target }));
-  const mayWait = canRoll(input.verb) && !isAdHoc(input.own);
-  const mayStart = mayWait || verbs[input.verb].needsHealth;
+  const [target, ...otherTargets] = uniqueTargets(input.targets);
+  if (target !== undefined && otherTargets.length === 0)
+    return rolloutOfOne(planAction({ ...input, target }));
+  const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.own);
+  const mayStart = isGatedVerb || verbs[input.verb].needsHealth;
   if (!mayStart || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
-    return planSteps(input, mayWait);
+    return planSteps(input, isGatedVerb);
   }
   // Targets that are all down have nothing to lose, and may have to start together: etcd is ready only once it has its
   // quorum. They take turns only if that avoids a risk, such as a replica that starts before its primary.
-  const atOnce = planSteps(input, false);
-  if (atOnce.typed === undefined || !input.targets.every((target) => oneIsEnough(input.cluster, target))) {
-    return atOnce;
+  const parallelPlan = planSteps(input, false);
+  if (
+    parallelPlan.typed === undefined ||
+    !input.targets.every((target) => restoresQuorumAlone(input.cluster, target))
+  ) {
+    return parallelPlan;
   }
-  const inTurn = planSteps(input, true);
-  return inTurn.typed === undefined ? inTurn : atOnce;
+  const sequentialPlan = planSteps(input, true);
+  return sequentialPlan.typed === undefined ? sequentialPlan : parallelPlan;
 };

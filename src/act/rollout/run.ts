@@ -24,10 +24,10 @@ export type Rollouts = ReturnType<typeof createRollouts>;
 export const createRollouts = (options: RolloutsOptions) => {
   const { runner, clock, audit } = options;
   const schedulers = new Map<string, Scheduler>();
-  const unsettled = new Set<Promise<Rollout>>();
+  const pendingRuns = new Set<Promise<Rollout>>();
   /** The ids of the rollouts that end only because this console does. A later console offers to continue them. */
-  const interrupted = new Set<string>();
-  let count = 0;
+  const interruptedIds = new Set<string>();
+  let rolloutCount = 0;
 
   const runAudited = async (scheduler: Scheduler, request: ExecuteOptions): Promise<Rollout> => {
     const { id, plan, steps } = scheduler.current();
@@ -39,66 +39,69 @@ export const createRollouts = (options: RolloutsOptions) => {
       targets: plan.steps.map((step) => targetName(step.plan.target)),
       batch: plan.batch,
     });
-    const refuse = (why: string): Rollout =>
-      scheduler.close({ state: 'stopped', words: `nothing ran: ${why}` });
+    const refuse = (reason: string): Rollout =>
+      scheduler.close({ state: 'stopped', words: `nothing ran: ${reason}` });
 
-    const first = (plan.verb === 'fix' && dueFixStep(options.cluster(), steps, [])) || steps[0]?.plan;
-    const [objection] = [...plan.refusals, ...(first ? runner.objections(first, request) : ['no targets'])];
+    const firstPlan = (plan.verb === 'fix' && dueFixStep(options.cluster(), steps, [])) || steps[0]?.plan;
+    const [objection] = [
+      ...plan.refusals,
+      ...(firstPlan ? runner.objections(firstPlan, request) : ['no targets']),
+    ];
     if (objection !== undefined) return refuse(objection);
-    const begin = await audit.write({ phase: 'rollout-begin', ...auditFields() });
-    if (!begin.ok) return refuse(`${begin.problem} – ${begin.remedy}`);
-    const begunMs = clock.monotonic();
-    const ended = await scheduler.run();
-    const end = await audit.write({
+    const beginWrite = await audit.write({ phase: 'rollout-begin', ...auditFields() });
+    if (!beginWrite.ok) return refuse(`${beginWrite.problem} – ${beginWrite.remedy}`);
+    const startedAtMs = clock.monotonic();
+    const endedRollout = await scheduler.run();
+    const endWrite = await audit.write({
       phase: 'rollout-end',
       ...auditFields(),
-      outcome: ended.state === 'done' ? 'done' : 'stopped',
-      words: ended.words,
-      durationMs: Math.round(clock.monotonic() - begunMs),
-      ...(interrupted.has(id) && { left: true }),
+      outcome: endedRollout.state === 'done' ? 'done' : 'stopped',
+      words: endedRollout.words,
+      durationMs: Math.round(clock.monotonic() - startedAtMs),
+      ...(interruptedIds.has(id) && { left: true }),
     });
-    if (end.ok) return ended;
+    if (endWrite.ok) return endedRollout;
     return scheduler.close({
-      state: ended.state,
-      words: `${ended.words} (not in the audit: ${end.problem})`,
+      state: endedRollout.state,
+      words: `${endedRollout.words} (not in the audit: ${endWrite.problem})`,
     });
   };
 
   return {
     /** Runs the plan, and resolves with the ended rollout. Never rejects. */
     execute: (plan: RolloutPlan, request: Omit<ExecuteOptions, 'part'> = {}): Promise<Rollout> => {
-      const single = singlePlanOf(plan);
-      if (single !== undefined) return runner.execute(single, request).then(rolloutOfAction);
-      count += 1;
-      const id = `rollout-${new Date(clock.now()).toISOString()}-${process.pid}-${count}`;
+      const singlePlan = singlePlanOf(plan);
+      if (singlePlan !== undefined) return runner.execute(singlePlan, request).then(rolloutOfAction);
+      rolloutCount += 1;
+      const id = `rollout-${new Date(clock.now()).toISOString()}-${process.pid}-${rolloutCount}`;
       const steps = plan.steps.map((step) => ({ ...step, state: 'waiting' as const }));
       const initial: Rollout = { id, plan, steps, state: 'running', startedAtMs: clock.now(), words: '' };
       const scheduler = createScheduler(options, initial, request);
       schedulers.set(id, scheduler);
-      const done = runAudited(scheduler, request).finally(() => {
-        unsettled.delete(done);
+      const completion = runAudited(scheduler, request).finally(() => {
+        pendingRuns.delete(completion);
         schedulers.delete(id);
       });
-      unsettled.add(done);
-      return done;
+      pendingRuns.add(completion);
+      return completion;
     },
     /**
      * After `pause` or `abort`, no further step begins, and running steps finish. A rollout of one has no further step,
      * so `abort` cancels its action.
      */
-    steer: (id: string, how: 'pause' | 'resume' | 'abort'): void => {
-      if (schedulers.has(id)) schedulers.get(id)?.steer(how);
-      else if (how === 'abort') runner.cancel(id);
+    steer: (id: string, request: 'pause' | 'resume' | 'abort'): void => {
+      if (schedulers.has(id)) schedulers.get(id)?.steer(request);
+      else if (request === 'abort') runner.cancel(id);
     },
     /** Returns the unfinished rollouts that have a scheduler. */
     running: (): readonly Rollout[] => [...schedulers.values()].map((scheduler) => scheduler.current()),
     /** Aborts those rollouts, and records them as interrupted. Resolves when their running steps have ended. */
     close: async () => {
       for (const [id, scheduler] of schedulers) {
-        if (scheduler.current().asked !== 'abort') interrupted.add(id);
+        if (scheduler.current().asked !== 'abort') interruptedIds.add(id);
         scheduler.steer('abort');
       }
-      await Promise.all(unsettled);
+      await Promise.all(pendingRuns);
     },
   };
 };

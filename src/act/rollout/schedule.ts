@@ -1,7 +1,7 @@
 /**
- * Runs the steps of one rollout. Whenever the cluster or the rollout changes, the scheduler asks which step is due, and
- * starts it once the health gate is open. An ordinary rollout goes batch by batch and stops at its first failure. A fix
- * runs the steps that the cluster still needs, and continues after a failed step that interrupted no running unit.
+ * Runs the steps of one rollout. Whenever the cluster or the rollout changes, the scheduler decides which step is due,
+ * and starts it once the health gate is open. An ordinary rollout goes batch by batch and stops at its first failure. A
+ * fix runs the steps that the cluster still needs, and continues after a failed step that interrupted no running unit.
  */
 
 import type { ActionTarget, Plan } from '../../model/action.ts';
@@ -33,6 +33,12 @@ export type SchedulerOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'po
 
 type Ending = Pick<Rollout, 'state' | 'words'>;
 
+/** A step to start, or the rollout's end. Undefined keeps waiting with extra polls, and `IDLE` without them. */
+type Decision = Plan | Ending | typeof IDLE | undefined;
+
+/** The times from which the timeouts of one wait count, on the clock that pauses while this process is suspended. */
+type WaitTimes = { readonly startedAtMs: number; lastRecoveryAtMs: number; gateClosedAtMs?: number };
+
 const isWaiting = ({ state }: RolloutStep): boolean => state === 'waiting';
 const isRunning = ({ state }: RolloutStep): boolean => state === 'running';
 const isStepOf = (step: { readonly plan: Plan }, { target }: Plan): boolean =>
@@ -45,7 +51,7 @@ const isStepOf = (step: { readonly plan: Plan }, { target }: Plan): boolean =>
 const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly RolloutStep[] => {
   const waiting = steps.filter(isWaiting);
   if (plan.verb === 'fix')
-    return plan.steps.flatMap((one) => waiting.filter((step) => isStepOf(step, one.plan)));
+    return plan.steps.flatMap((plannedStep) => waiting.filter((step) => isStepOf(step, plannedStep.plan)));
   if (steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0) return waiting;
   const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
   return plan.gated ? inOrder(cluster, withRoles, (step) => step.plan) : withRoles;
@@ -56,15 +62,22 @@ const dueSteps = (cluster: Cluster, rollout: Rollout): readonly Plan[] => {
   const { plan, steps } = rollout;
   const running = steps.filter(isRunning);
   const waiting = waitingSteps(cluster, rollout);
-  if (plan.verb === 'fix') return [dueFixStep(cluster, waiting, running) ?? []].flat();
-  const size = plan.gated ? plan.batch : steps.length;
-  const begunInBatch = (steps.length - waiting.length) % size;
-  if (begunInBatch === 0 && running.length > 0) return [];
+  if (plan.verb === 'fix') {
+    const fixStep = dueFixStep(cluster, waiting, running);
+    return fixStep === undefined ? [] : [fixStep];
+  }
+  const batchSize = plan.gated ? plan.batch : steps.length;
+  const startedInBatch = (steps.length - waiting.length) % batchSize;
+  if (startedInBatch === 0 && running.length > 0) return [];
   return waiting
-    .slice(0, size - begunInBatch)
+    .slice(0, batchSize - startedInBatch)
     .map((step) => step.plan)
     .filter(({ target }) => running.every((step) => step.plan.target.node !== target.node));
 };
+
+/** After the last step of an ordinary rollout there is nothing to pause. */
+const mustPause = (rollout: Rollout): boolean =>
+  rollout.asked === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
 
 export type Scheduler = ReturnType<typeof createScheduler>;
 
@@ -74,7 +87,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const { plan } = initial;
   const isFix = plan.verb === 'fix';
   const failedNodeText = isAdHoc(plan.own) ? 'ended with errors' : 'stopped after a failure';
-  const begunMs = clock.monotonic();
+  const rolloutStartMs = clock.monotonic();
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
@@ -84,125 +97,160 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   /** The wall time at which the last step ended; undefined before that. The gate counts only later polls. */
   let lastEndMs: number | undefined;
   /** The targets that have succeeded since the gate was last open. */
-  let finished: readonly ActionTarget[] = [];
+  let succeededTargets: readonly ActionTarget[] = [];
   let hasFatalFailure = false;
   let hasFailedNode = false;
 
-  const change = (next: Partial<Rollout>): void => {
-    rollout = { ...rollout, ...next };
+  const updateRollout = (fields: Partial<Rollout>): void => {
+    rollout = { ...rollout, ...fields };
     options.onRollout(rollout);
   };
-  const changeStep = (stepPlan: Plan, next: Partial<RolloutStep>): void =>
-    change({ steps: rollout.steps.map((step) => (isStepOf(step, stepPlan) ? { ...step, ...next } : step)) });
-  const report = (state: Rollout['state'], words: string): void => {
-    if (rollout.state !== state || rollout.words !== words) change({ state, words });
+  const updateStep = (stepPlan: Plan, fields: Partial<RolloutStep>): void =>
+    updateRollout({
+      steps: rollout.steps.map((step) => (isStepOf(step, stepPlan) ? { ...step, ...fields } : step)),
+    });
+  const report = (state: Rollout['state'], message: string): void => {
+    if (rollout.state !== state || rollout.words !== message) updateRollout({ state, words: message });
   };
-  const stopped = (why: string): Ending => ({
+  const stoppedEnding = (reason: string): Ending => ({
     state: 'stopped',
-    words: stoppedSummary(why, rollout, options.cluster()),
+    words: stoppedSummary(reason, rollout, options.cluster()),
   });
 
-  const done = (): Ending => ({
+  const doneEnding = (): Ending => ({
     state: 'done',
-    words: doneSummary(rollout, options.cluster(), clock.monotonic() - begunMs),
+    words: doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs),
   });
+
+  /** Marks the step as running, and moves it ahead of the waiting ones. Returns its number, counted from 1. */
+  const markRunning = (step: Plan, cluster: Cluster): number => {
+    const startedSteps = rollout.steps.filter((other) => !isWaiting(other));
+    const waiting = waitingSteps(cluster, rollout);
+    const index = waiting.findIndex((other) => isStepOf(other, step));
+    const starting = waiting
+      .slice(index, index + 1)
+      .map((other): RolloutStep => ({ ...other, state: 'running' }));
+    updateRollout({
+      state: 'running',
+      words: isFix ? passedOverText(rollout, waiting.slice(0, index), cluster) : '',
+      steps: [...startedSteps, ...starting, ...waiting.toSpliced(index, 1)],
+    });
+    return startedSteps.length + 1;
+  };
+
+  const skipStepsOn = (node: NodeName): void => {
+    for (const step of rollout.steps.filter(isWaiting)) {
+      if (step.plan.target.node === node) updateStep(step.plan, { state: 'skipped' });
+    }
+  };
 
   const runStep = async (step: Plan): Promise<void> => {
     const cluster = options.cluster();
-    const isSafe = isFix && isHarmless(cluster, step);
-    const begun = rollout.steps.filter((one) => !isWaiting(one));
-    const waiting = waitingSteps(cluster, rollout);
-    const index = waiting.findIndex((one) => isStepOf(one, step));
-    const starting = waiting
-      .slice(index, index + 1)
-      .map((one): RolloutStep => ({ ...one, state: 'running' }));
-    change({
-      state: 'running',
-      words: isFix ? passedOverText(rollout, waiting.slice(0, index), cluster) : '',
-      steps: [...begun, ...starting, ...waiting.toSpliced(index, 1)],
-    });
-    const part = { rollout: rollout.id, step: begun.length + 1, of: rollout.steps.length };
+    const isHarmlessFixStep = isFix && isHarmless(cluster, step);
+    const stepNumber = markRunning(step, cluster);
+    const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
     const awaitsJobEnd = step.isJob && plan.gated && !isFix ? jobWatch.signal : undefined;
     const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd });
     lastEndMs = clock.now();
     if (endedWell(action.outcome)) {
-      finished = [...finished, step.target];
-      baseline = baselineOf(options.cluster(), baseline, finished);
+      succeededTargets = [...succeededTargets, step.target];
+      baseline = baselineOf(options.cluster(), baseline, succeededTargets);
     } else if (!plan.gated && !isFix && action.outcome !== 'cancelled') {
       // Without gates, the steps on other nodes do not depend on this one.
       hasFailedNode = true;
-      for (const later of rollout.steps.filter(isWaiting))
-        if (later.plan.target.node === step.target.node) changeStep(later.plan, { state: 'skipped' });
-    } else if (!awaitsJobEnd?.aborted) hasFatalFailure ||= !isSafe || action.outcome === 'cancelled';
+      skipStepsOn(step.target.node);
+    } else if (!awaitsJobEnd?.aborted)
+      hasFatalFailure ||= !isHarmlessFixStep || action.outcome === 'cancelled';
     interruption.abort();
-    changeStep(step, { state: 'ended', action });
+    updateStep(step, { state: 'ended', action });
   };
 
   const touchedNodes = (): ReadonlySet<NodeName> =>
     new Set(rollout.steps.filter((step) => !isWaiting(step)).map((step) => step.plan.target.node));
 
-  /** Returns what the gate before the `due` steps waits for; undefined if it is open. */
-  const gateObjection = (cluster: Cluster, due: readonly Plan[], sinceMs: number): string | undefined => {
+  /** Returns what the gate before the `duePlans` waits for; undefined if it is open. */
+  const gateObjection = (
+    cluster: Cluster,
+    duePlans: readonly Plan[],
+    sinceMs: number,
+  ): string | undefined => {
     if (!plan.gated || lastEndMs === undefined) return undefined;
     // A step of a fix that stops nothing does not wait for votes, because it may be the one that brings them back.
-    const isSafe = isFix && due.every((step) => isHarmless(cluster, step));
-    const wanted: Baseline = isSafe
+    const isHarmlessFixStep = isFix && duePlans.every((step) => isHarmless(cluster, step));
+    const requiredState: Baseline = isHarmlessFixStep
       ? { ...baseline, quorums: new Map(), healthy: new Set(), primaries: [] }
       : baseline;
-    const nextNodes = due.map(({ target }) => target.node);
+    const nextNodes = duePlans.map(({ target }) => target.node);
     return (
-      whyGateIsClosed(wanted, cluster, sinceMs, touchedNodes(), nextNodes) ??
-      (isSafe ? undefined : unrepairedObjection(cluster, finished, due))
+      whyGateIsClosed(requiredState, cluster, sinceMs, touchedNodes(), nextNodes) ??
+      (isHarmlessFixStep ? undefined : unrepairedObjection(cluster, succeededTargets, duePlans))
     );
   };
 
   /**
-   * Polls every node that the gate depends on. On a busy host, the regular polls may not renew stale answers in time.
+   * Polls every node that the gate depends on. On a busy host, the regular polls may not renew stale responses in time.
    */
   const pollNow = (): void => {
     const cluster = options.cluster();
     const voters = [...cluster.services.values()].flatMap(({ quorum }) => quorum?.members ?? []);
     const stale = [...cluster.instances.values()].flatMap(({ node, stale }) => (stale ? node : []));
-    const next = (isFix ? plan.steps.map((step) => step.plan) : dueSteps(cluster, rollout)).map(
+    const nextNodes = (isFix ? plan.steps.map((step) => step.plan) : dueSteps(cluster, rollout)).map(
       ({ target }) => target.node,
     );
-    for (const node of new Set([...voters, ...touchedNodes(), ...next, ...stale])) options.pollNow(node);
+    for (const node of new Set([...voters, ...touchedNodes(), ...nextNodes, ...stale])) options.pollNow(node);
+  };
+
+  const reportPause = (cluster: Cluster): void => {
+    const [nextStep] = waitingSteps(cluster, rollout);
+    report('paused', nextStep ? `paused; ${stepLabel(plan, nextStep.plan.target)} next` : 'paused');
+  };
+
+  /** A fix without a due step waits for the outage to end, as long as the cluster shows signs of recovery. */
+  const decideOnRecovery = (cluster: Cluster, sinceMs: number, nowMs: number, wait: WaitTimes): Decision => {
+    if (hasOutageEnded(cluster, rollout.steps)) return doneEnding();
+    report('gate', RECOVERING);
+    if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) wait.lastRecoveryAtMs = nowMs;
+    const hasTimedOut = nowMs - wait.lastRecoveryAtMs >= SETTLE_MS || nowMs - wait.startedAtMs >= plan.gateMs;
+    return hasTimedOut ? stoppedEnding(notFixedText(cluster)) : undefined;
+  };
+
+  /** Stops the rollout if the gate has been closed for too long. */
+  const decideAtClosedGate = (objection: string, nowMs: number, wait: WaitTimes): Decision => {
+    report('gate', objection);
+    wait.gateClosedAtMs ??= nowMs;
+    const hasTimedOut = nowMs - wait.gateClosedAtMs >= plan.gateMs;
+    return hasTimedOut ? stoppedEnding(`stopped after ${formatAge(plan.gateMs)} of ${objection}`) : undefined;
+  };
+
+  const earlyEnding = (): Ending => stoppedEnding(hasFatalFailure ? 'stopped after a failure' : 'aborted');
+
+  const endingAfterLastStep = (): Ending => (hasFailedNode ? stoppedEnding(failedNodeText) : doneEnding());
+
+  /** Decides what happens next. Only polls from the wall time `sinceMs` on can open the gate. */
+  const decide = (sinceMs: number, wait: WaitTimes): Decision => {
+    const cluster = options.cluster();
+    const nowMs = clock.served();
+    const isPaused = mustPause(rollout);
+    const mustStop = rollout.asked === 'abort' || hasFatalFailure;
+    const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout);
+    if (rollout.steps.some(isRunning)) return duePlans[0] ?? IDLE;
+    if (mustStop) return earlyEnding();
+    if (isPaused) {
+      reportPause(cluster);
+      return IDLE;
+    }
+    if (isFix && duePlans.length === 0) return decideOnRecovery(cluster, sinceMs, nowMs, wait);
+    const objection = gateObjection(cluster, duePlans, sinceMs);
+    if (objection !== undefined) return decideAtClosedGate(objection, nowMs, wait);
+    return duePlans[0] ?? endingAfterLastStep();
   };
 
   /** Waits until a step may begin or the rollout is over. Resolves with `cancelled` after an interruption. */
   const awaitDecision = (): Promise<Plan | Ending | 'cancelled'> => {
-    const fromMs = clock.served();
-    let recoveringAtMs = fromMs;
-    let gateClosedAtMs: number | undefined;
+    const startedAtMs = clock.served();
+    const wait: WaitTimes = { startedAtMs, lastRecoveryAtMs: startedAtMs };
     const source = { ...options, pollNow, signal: interruption.signal };
-    return awaitFacts<Plan | Ending>(source, lastEndMs ?? clock.now(), (sinceMs) => {
-      const cluster = options.cluster();
-      const nowMs = clock.served();
-      // After the last step of an ordinary rollout there is nothing to pause.
-      const isPaused = rollout.asked === 'pause' && (isFix || rollout.steps.some(isWaiting));
-      const mustStop = rollout.asked === 'abort' || hasFatalFailure;
-      const due = isPaused || mustStop ? [] : dueSteps(cluster, rollout);
-      if (rollout.steps.some(isRunning)) return due[0] ?? IDLE;
-      if (mustStop) return stopped(hasFatalFailure ? 'stopped after a failure' : 'aborted');
-      if (isPaused) {
-        const [next] = waitingSteps(cluster, rollout);
-        report('paused', next ? `paused; ${stepLabel(plan, next.plan.target)} next` : 'paused');
-        return IDLE;
-      }
-      if (isFix && due.length === 0) {
-        if (hasOutageEnded(cluster, rollout.steps)) return done();
-        report('gate', RECOVERING);
-        if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) recoveringAtMs = nowMs;
-        const isLate = nowMs - recoveringAtMs >= SETTLE_MS || nowMs - fromMs >= plan.gateMs;
-        return isLate ? stopped(notFixedText(cluster)) : undefined;
-      }
-      const objection = gateObjection(cluster, due, sinceMs);
-      if (objection === undefined) return due[0] ?? (hasFailedNode ? stopped(failedNodeText) : done());
-      report('gate', objection);
-      gateClosedAtMs ??= nowMs;
-      const isLate = nowMs - gateClosedAtMs >= plan.gateMs;
-      return isLate ? stopped(`stopped after ${formatAge(plan.gateMs)} of ${objection}`) : undefined;
-    });
+    return awaitFacts<Plan | Ending>(source, lastEndMs ?? clock.now(), (sinceMs) => decide(sinceMs, wait));
   };
 
   /** Ends the rollout. Steps that have not begun are marked as skipped. */
@@ -210,7 +258,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const steps = rollout.steps.map(
       (step): RolloutStep => (isWaiting(step) ? { ...step, state: 'skipped' } : step),
     );
-    change({ ...ending, steps, asked: undefined, endedAtMs: clock.now() });
+    updateRollout({ ...ending, steps, asked: undefined, endedAtMs: clock.now() });
     return rollout;
   };
 
@@ -218,12 +266,12 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     current: (): Rollout => rollout,
     close,
     /** Passes on a request of the operator. A pause or an abort lets the running steps finish. */
-    steer: (how: 'pause' | 'resume' | 'abort'): void => {
+    steer: (command: 'pause' | 'resume' | 'abort'): void => {
       if (rollout.endedAtMs !== undefined || rollout.asked === 'abort') return;
       interruption.abort();
-      if (how !== 'resume') change({ asked: how });
-      else if (rollout.asked === 'pause') change({ asked: undefined, state: 'running', words: '' });
-      if (how === 'abort') jobWatch.abort();
+      if (command !== 'resume') updateRollout({ asked: command });
+      else if (rollout.asked === 'pause') updateRollout({ asked: undefined, state: 'running', words: '' });
+      if (command === 'abort') jobWatch.abort();
     },
     /** Runs the rollout, and resolves with its final state. Never rejects. */
     run: async (): Promise<Rollout> => {
@@ -233,7 +281,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
         if (decision === 'cancelled' || interruption.signal.aborted) continue;
         const hasPassedGate =
           !rollout.steps.some(isRunning) && !('state' in decision && decision.state === 'stopped');
-        if (hasPassedGate) finished = [];
+        if (hasPassedGate) succeededTargets = [];
         if ('state' in decision) return close(decision);
         void runStep(decision);
       }

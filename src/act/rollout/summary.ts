@@ -11,19 +11,20 @@ import { worseRequests } from '../outcome/requests.ts';
 import { stepLabel } from '../plan/rollout-text.ts';
 import { whyNotNow } from './fix.ts';
 
-const NAMED_MAX = 4;
+const MAX_LISTED_NAMES = 4;
 
 /** Returns "done node01, node02" for the label "done"; nothing if there are no names. */
-const labelled = (label: string, names: readonly string[]): readonly string[] =>
+const labelledList = (label: string, names: readonly string[]): readonly string[] =>
   names.length === 0
     ? []
-    : [`${label} ${names.length > NAMED_MAX ? shortList(names, NAMED_MAX) : names.join(', ')}`];
+    : [`${label} ${names.length > MAX_LISTED_NAMES ? shortList(names, MAX_LISTED_NAMES) : names.join(', ')}`];
 
 /** Names a step, with the reason why a fix does not run it now, or else with its role if it is a leader. */
 const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): string => {
-  const why = plan.verb === 'fix' && step.state === 'waiting' ? whyNotNow(cluster, step.plan) : undefined;
-  const remark = why ?? (step.role === 'leader' && !isAdHoc(plan.own) ? 'leader' : undefined);
-  return `${stepLabel(plan, step.plan.target)}${remark === undefined ? '' : ` (${remark})`}`;
+  const skipReason =
+    plan.verb === 'fix' && step.state === 'waiting' ? whyNotNow(cluster, step.plan) : undefined;
+  const note = skipReason ?? (step.role === 'leader' && !isAdHoc(plan.own) ? 'leader' : undefined);
+  return `${stepLabel(plan, step.plan.target)}${note === undefined ? '' : ` (${note})`}`;
 };
 
 const doneSteps = ({ steps }: Rollout): readonly RolloutStep[] =>
@@ -37,33 +38,33 @@ const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
       ? []
       : `${stepLabel(plan, action.plan.target)}: ${action.wordsToKeep ?? action.words}`,
   );
-  const waiting = steps
+  const waitingNames = steps
     .filter(({ state }) => state === 'waiting')
     .map((step) => stepName(rollout, step, cluster));
   const leftOut =
     plan.verb === 'fix' ? plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`) : [];
   return [
-    ...failures.slice(0, NAMED_MAX),
-    ...labelled('not started', waiting),
-    ...labelled('left out', leftOut),
+    ...failures.slice(0, MAX_LISTED_NAMES),
+    ...labelledList('not started', waitingNames),
+    ...labelledList('left out', leftOut),
   ];
 };
 
 /** Returns "aborted; done node02; not started node03" for the reason "aborted". */
-export const stoppedSummary = (why: string, rollout: Rollout, cluster: Cluster): string => {
+export const stoppedSummary = (reason: string, rollout: Rollout, cluster: Cluster): string => {
   const names = doneSteps(rollout).map((step) => stepName(rollout, step, cluster));
-  const [done = 'none done'] = labelled('done', names);
-  return [why, done, ...shortfalls(rollout, cluster)].join('; ');
+  const [doneText = 'none done'] = labelledList('done', names);
+  return [reason, doneText, ...shortfalls(rollout, cluster)].join('; ');
 };
 
 /** Returns "3 of 3 done in 0:40", or "2 steps done in 0:40; nothing is down" for a fix. */
 export const doneSummary = (rollout: Rollout, cluster: Cluster, tookMs: number): string => {
-  const { length } = doneSteps(rollout);
-  const took = `done in ${formatTook(tookMs)}`;
+  const { length: doneCount } = doneSteps(rollout);
+  const durationText = `done in ${formatTook(tookMs)}`;
   const result =
     rollout.plan.verb === 'fix'
-      ? `${plural(length, 'step')} ${took}; nothing is down`
-      : `${length} of ${rollout.steps.length} ${took}`;
+      ? `${plural(doneCount, 'step')} ${durationText}; nothing is down`
+      : `${doneCount} of ${rollout.steps.length} ${durationText}`;
   return [result, ...shortfalls(rollout, cluster)].join('; ');
 };
 
@@ -80,7 +81,7 @@ export const passedOverText = (
   earlier: readonly RolloutStep[],
   cluster: Cluster,
 ): string => {
-  const blocked = earlier.filter((step) => whyNotNow(cluster, step.plan) !== undefined);
-  const names = blocked.map((step) => stepName(rollout, step, cluster));
-  return labelled('skipped', names).join();
+  const blockedSteps = earlier.filter((step) => whyNotNow(cluster, step.plan) !== undefined);
+  const names = blockedSteps.map((step) => stepName(rollout, step, cluster));
+  return labelledList('skipped', names).join();
 };

@@ -48,7 +48,7 @@ export const claimTurn = async (
   };
 
   let lease: Lease | undefined;
-  let written: AuditResult | 'done-already' | 'busy' = 'busy';
+  let auditResult: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
   if (others !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.own)) {
     lease = await others.take(
@@ -63,20 +63,21 @@ export const claimTurn = async (
       if (objections.length === 0) lease = await others.take(intent.id, plan, mayRun);
     }
     if (lease === undefined) return { ok: false, objections };
-    written = await audit.writeOnce(intent, async () => {
+    auditResult = await audit.writeOnce(intent, async () => {
       await others.readAudit();
       return mayRun();
     });
   }
-  if (written === 'done-already') {
+  // `writeOnce` reports this if `mayRun` has found an objection while the audit log was locked.
+  if (auditResult === 'done-already') {
     await lease?.end(false);
     return { ok: false, objections };
   }
   // If the lock of the audit log is not available, the notes on the nodes have to be enough.
-  if (written === 'busy' || !written.ok) written = await audit.write(intent);
-  if (!written.ok) {
+  if (auditResult === 'busy' || !auditResult.ok) auditResult = await audit.write(intent);
+  if (!auditResult.ok) {
     await lease?.end(false);
-    return { ok: false, objections: [`nothing ran: ${written.problem} – ${written.remedy}`] };
+    return { ok: false, objections: [`nothing ran: ${auditResult.problem} – ${auditResult.remedy}`] };
   }
   return {
     ok: true,

@@ -8,14 +8,14 @@ import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { touchedUnits } from '../plan/turn.ts';
 
-const INHIBITED = 'wait for the work that `systemd-inhibit --list` shows there, or end it';
-const NO_RIGHTS = 'set ssh.sudo: true, or allow it with polkit';
+const INHIBITOR_REMEDY = 'wait for the work that `systemd-inhibit --list` shows there, or end it';
+const RIGHTS_REMEDY = 'set ssh.sudo: true, or allow it with polkit';
 
 /** systemd 257 denies a reboot even to root while an inhibitor blocks it, and does not say why. */
 const denialRemedy = ({ own, commands }: Plan): string => {
-  if (!own?.reboots) return NO_RIGHTS;
-  const inhibited = `an inhibitor may block the shutdown: ${INHIBITED}`;
-  return commands[0]?.[0] === 'sudo' ? inhibited : `${NO_RIGHTS}; if it is allowed, ${inhibited}`;
+  if (!own?.reboots) return RIGHTS_REMEDY;
+  const inhibitorHint = `an inhibitor may block the shutdown: ${INHIBITOR_REMEDY}`;
+  return commands[0]?.[0] === 'sudo' ? inhibitorHint : `${RIGHTS_REMEDY}; if it is allowed, ${inhibitorHint}`;
 };
 
 /** Known error messages of systemctl and sudo, each with its remedy for the unit that it mentions. */
@@ -24,7 +24,7 @@ const REMEDIES: readonly (readonly [errorPattern: RegExp, remedy: (unit: UnitNam
     [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
     [NEEDS_TTY, () => ttyRule()],
     [/Access denied|Interactive authentication required/u, (_, plan) => denialRemedy(plan)],
-    [/Operation inhibited by|block inhibitor/u, () => INHIBITED],
+    [/Operation inhibited by|block inhibitor/u, () => INHIBITOR_REMEDY],
     [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
     [/Unit .{1,300} is masked/u, (unit) => `systemctl unmask ${unit} first`],
     [/Job \d+ does not exist/u, () => 'it has ended by itself'],
@@ -61,15 +61,18 @@ export const failureSummary = (
   const [errorPattern, remedyFor] =
     REMEDIES.find(([pattern]) => lines.some((line) => pattern.test(line))) ?? [];
   // sudo comes last, because it may also warn in its own language and then run the command.
-  const recognised = lines.findLast((line) => (errorPattern ? errorPattern.test(line) : isSudoRefusal(line)));
-  const line = recognised ?? lines[0] ?? 'no error message';
+  const recognisedLine = lines.findLast((line) =>
+    errorPattern ? errorPattern.test(line) : isSudoRefusal(line),
+  );
+  const line = recognisedLine ?? lines[0] ?? 'no error message';
   // A unit that fails to restart has already stopped the units that require it, and systemd does not start them again.
-  const dependants =
+  const dependantsNote =
     plan.verb !== 'stop' && plan.takesAlong.length > 0 && /^Job for .* failed/u.test(line)
       ? `; ${plural(plan.takesAlong.length, 'unit')} that require it may stay stopped`
       : '';
-  const refused = command.slice(command.indexOf('systemctl') + 1);
+  const systemctlArguments = command.slice(command.indexOf('systemctl') + 1);
   const remedy =
-    recognised && (remedyFor?.(mentionedUnit(plan, line), plan) ?? ruleFor(refused, systemctlPath));
-  return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${dependants}`;
+    recognisedLine &&
+    (remedyFor?.(mentionedUnit(plan, line), plan) ?? ruleFor(systemctlArguments, systemctlPath));
+  return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${dependantsNote}`;
 };

@@ -22,7 +22,7 @@ export const LEASE_MS = 60_000;
 const MAX_NOTES = 100;
 const MAX_CHARS = 100;
 /** How long a command waits for the lock while another console writes, in seconds. */
-const LOCK_S = '2';
+const LOCK_WAIT_SECONDS = '2';
 
 export type Note = {
   /** File name of the note; identifies its author by host and process. */
@@ -72,7 +72,7 @@ export const writeCommand = (content: NoteContent, ageMs: number): readonly stri
   pathOf(content.name),
 ];
 
-const LIST = [
+const FIND_NOTES = [
   'find',
   DIRECTORY,
   '-maxdepth',
@@ -87,8 +87,8 @@ const LIST = [
 
 /** Returns the command that prints the node's time and all notes. A `write` command runs first, under the same lock. */
 export const listCommand = (write?: readonly string[]): readonly string[] => {
-  const steps = [...(write === undefined ? [] : [write]), ['date', '+%s'], LIST];
-  return ['flock', '-w', LOCK_S, DIRECTORY, 'sh', '-c', steps.map(remoteCommand).join(' && ')];
+  const steps = [...(write === undefined ? [] : [write]), ['date', '+%s'], FIND_NOTES];
+  return ['flock', '-w', LOCK_WAIT_SECONDS, DIRECTORY, 'sh', '-c', steps.map(remoteCommand).join(' && ')];
 };
 
 export const removeCommand = (name: string): readonly string[] => ['rm', '-f', '--', pathOf(name)];
@@ -96,7 +96,7 @@ export const removeCommand = (name: string): readonly string[] => ['rm', '-f', '
 /** Whether the note has not expired. A negative age, after the node's clock was set back, expires in the same way. */
 export const isInForce = ({ ageMs }: Pick<Note, 'ageMs'>): boolean => Math.abs(ageMs) <= LEASE_MS;
 
-const NOTE = /^(\d{1,12})(?:\.\d+)? (plasmatop-[A-Za-z0-9.-]{1,100}) (.*)$/u;
+const NOTE_LINE = /^(\d{1,12})(?:\.\d+)? (plasmatop-[A-Za-z0-9.-]{1,100}) (.*)$/u;
 
 /** Decodes the text of a note; undefined if a required field is missing. */
 const actionOf = (
@@ -134,13 +134,13 @@ export const readNotes = (
   thisHost: string,
   nowMs: number,
 ): readonly Note[] => {
-  const [clock = '', ...lines] = stdout.split('\n');
-  if (!/^\d{1,12}$/u.test(clock)) return [];
+  const [nodeTimeSeconds = '', ...lines] = stdout.split('\n');
+  if (!/^\d{1,12}$/u.test(nodeTimeSeconds)) return [];
   const notes: Note[] = [];
   for (const line of lines) {
     if (notes.length >= MAX_NOTES) break;
-    const [, seconds = '', name = '', text = ''] = NOTE.exec(line) ?? [];
-    const ageMs = (Number(clock) - Number(seconds)) * 1000;
+    const [, modifiedSeconds = '', name = '', text = ''] = NOTE_LINE.exec(line) ?? [];
+    const ageMs = (Number(nodeTimeSeconds) - Number(modifiedSeconds)) * 1000;
     const action = name === '' ? undefined : actionOf(name, text, topology, thisHost, nowMs - ageMs);
     if (action !== undefined && isInForce({ ageMs })) notes.push({ name, ageMs, action });
   }

@@ -39,63 +39,67 @@ export type Lease = {
 
 /** Each note goes to up to this many nodes, so that consoles that reach different nodes still have one in common. */
 const MAX_NODES = 7;
-const ANSWER_TIMEOUT_MS = 5000;
+const COMMAND_TIMEOUT_MS = 5000;
 /** Longest wait for the other nodes once one has the note: they only matter to consoles that do not reach that one. */
 const EXTRA_WAIT_MS = 1500;
 const RENEW_MS = LEASE_MS / 3;
 
 /** The nodes that carry the notes: those with voting services, sorted so that all consoles use the same ones. */
-const meetingNodes = ({ services }: Topology, { nodes }: Inventory): readonly NodeName[] => {
-  const voting = new Set(services.flatMap(({ name, quorum }) => (quorum === undefined ? [] : [name])));
-  const voters = nodes.filter((node) => node.services.some((service) => voting.has(service)));
+const noteNodesOf = ({ services }: Topology, { nodes }: Inventory): readonly NodeName[] => {
+  const votingServices = new Set(
+    services.flatMap(({ name, quorum }) => (quorum === undefined ? [] : [name])),
+  );
+  const voters = nodes.filter((node) => node.services.some((service) => votingServices.has(service)));
   return (voters.length > 0 ? voters : nodes).map(({ name }) => name).toSorted();
 };
 
 export const createLeases = (options: LeaseOptions) => {
   const { topology, inventory, clock, self, user } = options;
-  const noteNodes = meetingNodes(topology, inventory);
-  const ownPrefix = notePrefix(self);
-  /** The newest answer of each node. */
-  const answers = new Map<NodeName, { readonly atMs: number; readonly notes: readonly Note[] }>();
+  const noteNodes = noteNodesOf(topology, inventory);
+  const localPrefix = notePrefix(self);
+  /** The newest response of each node. */
+  const notesByNode = new Map<NodeName, { readonly atMs: number; readonly notes: readonly Note[] }>();
   /** File names of this console's notes, except those left to expire: their actions are no longer watched. */
-  const ownNotes = new Set<string>();
+  const localNotes = new Set<string>();
   let noteCount = 0;
 
-  const links = (): readonly Link[] =>
+  const connections = (): readonly Link[] =>
     noteNodes
       .flatMap((node) => options.link(node) ?? [])
-      .filter((link) => link.state().state === 'up')
+      .filter((connection) => connection.state().state === 'up')
       .slice(0, MAX_NODES);
 
-  const run = (link: Link, command: readonly string[]) => link.run(command, { timeoutMs: ANSWER_TIMEOUT_MS });
+  const run = (connection: Link, command: readonly string[]) =>
+    connection.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
 
-  /** Reads the notes of a node, after running `write` if given. Resolves with true if the node has answered. */
-  const ask = async (link: Link, write?: readonly string[]): Promise<boolean> => {
-    const result = await run(link, listCommand(write));
+  /** Reads the notes of a node, after running `noteCommand` if given. Resolves with true if the node has answered. */
+  const fetchNotes = async (connection: Link, write?: readonly string[]): Promise<boolean> => {
+    const result = await run(connection, listCommand(write));
     if (!result.ok || result.exitCode !== 0) return false;
-    answers.set(link.node, {
+    notesByNode.set(connection.node, {
       atMs: clock.monotonic(),
       notes: readNotes(result.stdout, topology, self.host, clock.now()).filter(
-        ({ name }) => !ownNotes.has(name),
+        ({ name }) => !localNotes.has(name),
       ),
     });
     return true;
   };
 
-  /** Returns the actions that other consoles have announced, from the newest answers of the nodes. */
+  /** Returns the actions that other consoles have announced, from the newest responses of the nodes. */
   const others = (): readonly Action[] => {
-    const found = new Map<string, Action>();
-    for (const { atMs, notes } of answers.values()) {
-      const sinceMs = clock.monotonic() - atMs;
+    const actionsById = new Map<string, Action>();
+    for (const { atMs, notes } of notesByNode.values()) {
+      const elapsedMs = clock.monotonic() - atMs;
       for (const note of notes) {
-        if (isInForce({ ...note, ageMs: note.ageMs + sinceMs })) found.set(note.action.id, note.action);
+        if (isInForce({ ...note, ageMs: note.ageMs + elapsedMs }))
+          actionsById.set(note.action.id, note.action);
       }
     }
-    return [...found.values()];
+    return [...actionsById.values()];
   };
 
   const refresh = async (): Promise<void> => {
-    await Promise.all(links().map((link) => ask(link)));
+    await Promise.all(connections().map((connection) => fetchNotes(connection)));
   };
 
   /**
@@ -104,43 +108,43 @@ export const createLeases = (options: LeaseOptions) => {
    */
   const take = async (id: string, plan: Plan, isFree: () => boolean): Promise<Lease | undefined> => {
     noteCount += 1;
-    const content: NoteContent = { name: `${ownPrefix}${noteCount}`, id, plan, user, host: self.host };
-    ownNotes.add(content.name);
-    const begunMs = clock.monotonic();
-    const write = (): readonly string[] => writeCommand(content, clock.monotonic() - begunMs);
-    const written = new Map<Link, Promise<boolean>>();
+    const content: NoteContent = { name: `${localPrefix}${noteCount}`, id, plan, user, host: self.host };
+    localNotes.add(content.name);
+    const startedAtMs = clock.monotonic();
+    const noteCommand = (): readonly string[] => writeCommand(content, clock.monotonic() - startedAtMs);
+    const lastWrites = new Map<Link, Promise<boolean>>();
     const holders = new Set<Link>();
-    const writeNote = async (link: Link): Promise<void> => {
-      const writing = ask(link, write());
-      written.set(link, writing);
-      if (await writing) holders.add(link);
+    const writeNote = async (connection: Link): Promise<void> => {
+      const pendingWrite = fetchNotes(connection, noteCommand());
+      lastWrites.set(connection, pendingWrite);
+      if (await pendingWrite) holders.add(connection);
     };
-    const renewing = setInterval(() => {
-      for (const link of holders) written.set(link, ask(link, write()));
+    const renewalTimer = setInterval(() => {
+      for (const connection of holders) lastWrites.set(connection, fetchNotes(connection, noteCommand()));
     }, RENEW_MS).unref();
     const end = async (isUnfinished: boolean): Promise<void> => {
-      clearInterval(renewing);
+      clearInterval(renewalTimer);
       if (isUnfinished) {
-        ownNotes.delete(content.name);
+        localNotes.delete(content.name);
         // From now on the action is listed among those of others, so the list is refreshed at once.
         await waitAtMost(refresh(), EXTRA_WAIT_MS, undefined, clock);
         return;
       }
       // Nodes that did not answer may have the note all the same, so it is removed there, too.
-      const removed = [...written].map(async ([link, writing]) => {
-        await writing;
-        await run(link, removeCommand(content.name));
+      const removals = [...lastWrites].map(async ([connection, pendingWrite]) => {
+        await pendingWrite;
+        await run(connection, removeCommand(content.name));
       });
-      await waitAtMost(Promise.all(removed), EXTRA_WAIT_MS, undefined, clock);
+      await waitAtMost(Promise.all(removals), EXTRA_WAIT_MS, undefined, clock);
     };
 
-    const [first, ...rest] = links();
-    // One node first: if two consoles begin at the same time, that node's answer lets only one of them continue.
-    if (first !== undefined) await writeNote(first);
+    const [firstConnection, ...otherConnections] = connections();
+    // One node first: if two consoles begin at the same time, that node's response lets only one of them continue.
+    if (firstConnection !== undefined) await writeNote(firstConnection);
     if (isFree()) {
       await waitAtMost(
-        Promise.all(rest.map(writeNote)),
-        holders.size > 0 ? EXTRA_WAIT_MS : ANSWER_TIMEOUT_MS,
+        Promise.all(otherConnections.map(writeNote)),
+        holders.size > 0 ? EXTRA_WAIT_MS : COMMAND_TIMEOUT_MS,
         undefined,
         clock,
       );

@@ -1,6 +1,6 @@
 /**
  * Polls the cluster again before a confirmed command is sent. A member of a quorum can die silently between two polls,
- * and one failed poll does not change its health verdict yet. A plan may therefore rely only on answers that are newer
+ * and one failed poll does not change its health verdict yet. A plan may therefore rely only on responses that are newer
  * than its confirmation.
  */
 
@@ -18,8 +18,8 @@ import { awaitFacts } from '../outcome/await-facts.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
-const ANSWER_TIMEOUT_MS = 15_000;
-const NAMED_MAX = 3;
+const RESPONSE_TIMEOUT_MS = 15_000;
+const MAX_LISTED_NAMES = 3;
 
 /** Whether the plan stops, restarts or reloads a unit that is not known to be down already. */
 const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
@@ -32,22 +32,26 @@ const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
  * The instances whose state decides whether the plan is safe. For an interruption, these belong to all services that
  * need each other. A start depends only on the other members of a group with asynchronous replicas.
  */
-const reliedOn = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
+const relevantInstances = (cluster: Cluster, plan: Plan): readonly InstanceState[] => {
   const { topology } = cluster;
-  const affected = instancesWith(cluster, plan.target.node, changedUnits(plan.changes));
-  const names = affected.map(({ service }) => service);
-  const related = (name: string): readonly string[] =>
+  const affectedInstances = instancesWith(cluster, plan.target.node, changedUnits(plan.changes));
+  const names = affectedInstances.map(({ service }) => service);
+  const relatedServices = (name: string): readonly string[] =>
     [...dependenciesOf(topology, name), ...dependentsOf(topology, name)].map(({ service }) => service);
-  const replicated = topology.services.filter((service) => names.includes(service.name) && isAsync(service));
-  const services = mayInterrupt(cluster, plan) ? closure(names, related) : replicated.map(({ name }) => name);
-  return [...new Set([...affected, ...services.flatMap((name) => instancesOf(cluster, name))])];
+  const replicatedServices = topology.services.filter(
+    (service) => names.includes(service.name) && isAsync(service),
+  );
+  const services = mayInterrupt(cluster, plan)
+    ? closure(names, relatedServices)
+    : replicatedServices.map(({ name }) => name);
+  return [...new Set([...affectedInstances, ...services.flatMap((name) => instancesOf(cluster, name))])];
 };
 
 /**
- * The answers about one instance (a service on a node) that the plan must not rely on: health checks, and the node's
- * systemd snapshot. `isPending` is true while a newer answer is still expected.
+ * The responses about one instance (a service on a node) that the plan must not rely on: health checks, and the node's
+ * systemd snapshot. `isPending` is true while a newer response is still expected.
  */
-type Unconfirmed = {
+type UnconfirmedInstance = {
   readonly instance: InstanceState;
   readonly checks: readonly CheckFacts[];
   readonly hasOldSnapshot: boolean;
@@ -55,43 +59,47 @@ type Unconfirmed = {
 };
 
 /**
- * Returns the instance's answers that are older than `sinceMs`, or `[]` if there are none. Checks that count as failing
+ * Returns the instance's responses that are older than `sinceMs`, or `[]` if there are none. Checks that count as failing
  * are skipped, because no plan relies on them.
  */
-const unconfirmedSince = (cluster: Cluster, instance: InstanceState, sinceMs: number): Unconfirmed | [] => {
+const unconfirmedSince = (
+  cluster: Cluster,
+  instance: InstanceState,
+  sinceMs: number,
+): UnconfirmedInstance | [] => {
   const { facts, atMs: nowMs } = cluster;
-  // After the clock was set back, an old answer seems to come from the future.
-  const isOld = (answer: { readonly atMs: number } | undefined): boolean =>
-    answer !== undefined && (answer.atMs < sinceMs || answer.atMs > nowMs);
+  // After the clock was set back, an old response seems to come from the future.
+  const isOld = (result: { readonly atMs: number } | undefined): boolean =>
+    result !== undefined && (result.atMs < sinceMs || result.atMs > nowMs);
   const checks = instance.checks.flatMap(({ id, verdict }) => {
     const check = facts.checks.get(id);
-    // Until a check has failed often enough, its verdict and the member's role come from its last good answer.
+    // Until a check has failed often enough, its verdict and the member's role come from its last good response.
     const hasJustFailed = verdict === 'ok' && check?.failuresInRow !== 0;
     return check && verdict !== 'failing' && (isOld(check.last) || hasJustFailed) ? check : [];
   });
   const { node } = instance;
-  const canAsk = isLinkUp(cluster, node) && !isOutOfReach(cluster, node);
-  const restsOnSystemd = instance.checks.length === 0 && passesChecks(instance);
-  const hasOldSnapshot = (canAsk || restsOnSystemd) && isOld(facts.units.get(node));
-  const isPending = (canAsk && hasOldSnapshot) || checks.some(({ last }) => isOld(last));
+  const canPoll = isLinkUp(cluster, node) && !isOutOfReach(cluster, node);
+  const reliesOnSystemd = instance.checks.length === 0 && passesChecks(instance);
+  const hasOldSnapshot = (canPoll || reliesOnSystemd) && isOld(facts.units.get(node));
+  const isPending = (canPoll && hasOldSnapshot) || checks.some(({ last }) => isOld(last));
   return hasOldSnapshot || checks.length > 0 ? { instance, checks, hasOldSnapshot, isPending } : [];
 };
 
-/** Returns the cluster as it would be diagnosed if these answers had never been given. */
-const judgedWithout = (cluster: Cluster, unconfirmed: readonly Unconfirmed[]): Cluster => {
+/** Returns the cluster as it would be diagnosed if these responses had never been given. */
+const evaluateWithout = (cluster: Cluster, unconfirmed: readonly UnconfirmedInstance[]): Cluster => {
   const checks = new Map(cluster.facts.checks);
   const units = new Map(cluster.facts.units);
-  for (const one of unconfirmed) {
-    for (const { target } of one.checks)
+  for (const entry of unconfirmed) {
+    for (const { target } of entry.checks)
       checks.set(target.id, { target, failuresInRow: 0, passesInRow: 0, history: [] });
-    if (one.hasOldSnapshot) units.delete(one.instance.node);
+    if (entry.hasOldSnapshot) units.delete(entry.instance.node);
   }
   const facts = { ...cluster.facts, checks, units };
   return judge({ ...cluster, facts, nowMs: cluster.atMs, previous: cluster, isHypothetical: true });
 };
 
 /**
- * Polls the instances that the plan relies on, until the plan holds on their new answers alone or is seen not to hold.
+ * Polls the instances that the plan relies on, until the plan holds on their new responses alone or is seen not to hold.
  * `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are none if
  * the command may be sent now. Never rejects.
  */
@@ -102,26 +110,30 @@ export const checkWithNewAnswers = async (
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const { clock } = options;
-  const begunMs = clock.served();
+  const startedAtMs = clock.served();
   const pollNow = (): void => {
-    for (const node of new Set(reliedOn(options.cluster(), plan).map((one) => one.node)))
+    for (const node of new Set(relevantInstances(options.cluster(), plan).map((instance) => instance.node)))
       options.pollNow(node);
   };
   const end = await awaitFacts({ ...options, signal, pollNow }, clock.now(), (sinceMs) => {
     const cluster = options.cluster();
-    const unconfirmed = reliedOn(cluster, plan).flatMap((one) => unconfirmedSince(cluster, one, sinceMs));
-    const isLate = clock.served() - begunMs >= ANSWER_TIMEOUT_MS;
-    if (!isLate && unconfirmed.some(({ isPending }) => isPending)) return undefined;
+    const unconfirmed = relevantInstances(cluster, plan).flatMap((instance) =>
+      unconfirmedSince(cluster, instance, sinceMs),
+    );
+    const hasTimedOut = clock.served() - startedAtMs >= RESPONSE_TIMEOUT_MS;
+    if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return undefined;
     const currentObjections = objections(cluster);
-    // The target's own node keeps its answers: an instance that seems to work has the most to lose.
-    const unanswered = unconfirmed.filter(({ instance }) => instance.node !== plan.target.node);
-    if (currentObjections.length > 0 || unanswered.length === 0) return currentObjections;
-    const [doubt] = objections(judgedWithout(cluster, unanswered));
-    if (doubt === undefined) return [];
-    const names = unanswered.map(({ instance }) => `${instance.service} on ${instance.node}`);
-    // One lost answer is no reason to refuse, so the members are polled again until the time is up.
-    return isLate
-      ? [`no good answer from ${shortList(names, NAMED_MAX)} since the confirmation, so ${doubt}`]
+    // The target's own node keeps its responses: an instance that seems to work has the most to lose.
+    const unconfirmedPeers = unconfirmed.filter(({ instance }) => instance.node !== plan.target.node);
+    if (currentObjections.length > 0 || unconfirmedPeers.length === 0) return currentObjections;
+    const [worstCaseObjection] = objections(evaluateWithout(cluster, unconfirmedPeers));
+    if (worstCaseObjection === undefined) return [];
+    const names = unconfirmedPeers.map(({ instance }) => `${instance.service} on ${instance.node}`);
+    // One lost response is no reason to refuse, so the members are polled again until the time is up.
+    return hasTimedOut
+      ? [
+          `no good answer from ${shortList(names, MAX_LISTED_NAMES)} since the confirmation, so ${worstCaseObjection}`,
+        ]
       : undefined;
   });
   return end === 'cancelled' ? ['cancelled: nothing was sent'] : end;

@@ -51,16 +51,16 @@ const openActionsIn = (
 export const createOthers = (options: LeaseOptions & { readonly auditFile: string }) => {
   const leases = createLeases(options);
   const { clock, self, auditFile } = options;
-  let audited: readonly OpenAction[] = [];
+  let auditedActions: readonly OpenAction[] = [];
   /** The ids of the actions whose end is in the audit log. The note of a console that was killed outlives that end. */
   let endedIds: ReadonlySet<string> = new Set();
   let refreshTimer: NodeJS.Timeout | undefined;
   let isClosed = false;
 
   const readAudit = async (): Promise<void> => {
-    const read = await readRecentAudit(auditFile);
-    audited = openActionsIn(read.entries, options);
-    endedIds = new Set(read.entries.filter((entry) => !lacksResult(entry)).map(({ id }) => id));
+    const recentAudit = await readRecentAudit(auditFile);
+    auditedActions = openActionsIn(recentAudit.entries, options);
+    endedIds = new Set(recentAudit.entries.filter((entry) => !lacksResult(entry)).map(({ id }) => id));
   };
   /**
    * Returns the unfinished actions as last read. `withNotes` is false to leave out notes, which any account on a node
@@ -68,7 +68,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
    */
   const open = (withNotes = true): readonly Action[] => {
     const nowMs = clock.now();
-    const fromAudit = audited
+    const fromAudit = auditedActions
       .filter(({ entry }) => !hasExpired(entry, self.host, nowMs))
       .map(({ action }) => action);
     const isNew = (action: Action): boolean =>
@@ -80,7 +80,7 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     if (!isClosed && open().length > 0)
       refreshTimer = setTimeout(() => void refresh(), REFRESH_EVERY_MS).unref();
   };
-  /** Reads the audit file and asks the nodes. Never rejects. */
+  /** Reads the audit file and the notes on the nodes. Never rejects. */
   const refresh = async (): Promise<void> => {
     await Promise.all([readAudit(), leases.refresh()]);
     scheduleRefresh();

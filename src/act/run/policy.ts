@@ -1,5 +1,5 @@
 /**
- * Decides whether this console may change anything. Every action and shell asks here; read-only mode is enforced
+ * Decides whether this console may change anything. Every action and shell is checked here; read-only mode is enforced
  * nowhere else.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Runs one confirmed action on one node. The action waits for earlier ones that it conflicts with, is checked again on
- * new answers from the cluster, and is written to the audit log. Then its commands are sent, its result is verified,
+ * new responses from the cluster, and is written to the audit log. Then its commands are sent, its result is verified,
  * and that result is written to the audit log too.
  */
 
@@ -14,7 +14,8 @@ import { pick } from '../../model/pick.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import { recordHeader } from '../audit/model.ts';
+import { type AuditRecord, recordHeader } from '../audit/model.ts';
+import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import { beginComparison, type Comparison } from '../outcome/regression.ts';
 import { track } from '../outcome/track.ts';
@@ -62,6 +63,10 @@ const refusal = (objections: readonly string[]): ActionEnd => ({
   message: objections.join('; '),
 });
 
+/** Adds to the result's message that it could not be written to the audit log, if so. */
+const withAuditProblem = (end: ActionEnd, auditResult: AuditResult): ActionEnd =>
+  auditResult.ok ? end : { ...end, message: `${end.message} (not in the audit: ${auditResult.problem})` };
+
 /** Returns the InvocationIDs of the plan's units, by which maintenance recognises the units that a stop left down. */
 const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName, string>> =>
   Object.fromEntries(
@@ -74,12 +79,12 @@ const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName
 export const createRunner = (options: RunnerOptions) => {
   const { inventory, clock, audit } = options;
   /** The unfinished executions that have passed their first check, oldest first, by the id of their action. */
-  const admitted = new Map<string, Execution>();
-  const unsettled = new Set<Promise<Action>>();
-  let count = 0;
+  const activeExecutions = new Map<string, Execution>();
+  const pendingRuns = new Set<Promise<Action>>();
+  let actionCount = 0;
 
   /** Returns the unfinished actions, oldest first. */
-  const running = (): readonly Action[] => [...admitted.values()].map(({ action }) => action);
+  const running = (): readonly Action[] => [...activeExecutions.values()].map(({ action }) => action);
 
   /** Returns the unfinished actions that were admitted before this one. */
   const earlierThan = (id: string): readonly Action[] => {
@@ -89,28 +94,28 @@ export const createRunner = (options: RunnerOptions) => {
 
   /** Lets the waiting actions check their turn, in the order in which they were admitted. */
   const wakeWaiting = (): void => {
-    for (const { wake } of admitted.values()) wake?.();
+    for (const { wake } of activeExecutions.values()) wake?.();
   };
 
   /** Stops sending and watching. systemd continues with a command that was already sent. */
   const cancel = (id: string): void => {
-    admitted.get(id)?.abort.abort();
+    activeExecutions.get(id)?.abort.abort();
     wakeWaiting();
   };
 
   const update = (execution: Execution, change: Partial<Action>): void => {
     const previous = execution.action;
     execution.action = { ...previous, ...change };
-    const visible = (action: Action) => pick(action, 'phase', 'words', 'runs');
-    if (isDeepStrictEqual(visible(previous), visible(execution.action))) return;
+    const visibleFields = (action: Action) => pick(action, 'phase', 'words', 'runs');
+    if (isDeepStrictEqual(visibleFields(previous), visibleFields(execution.action))) return;
     options.onAction(execution.action);
     wakeWaiting();
   };
 
   /** Plans the action again. Returns the objections to it, and the actions that it must wait for. */
   const replan = (plan: Plan, request: ExecuteOptions, id = '', cluster = options.cluster()) => {
-    const forbidden = policyObjections(options, request.reason);
-    if (forbidden.length > 0) return { objections: forbidden, waitsFor: [] };
+    const policyRefusals = policyObjections(options, request.reason);
+    if (policyRefusals.length > 0) return { objections: policyRefusals, waitsFor: [] };
     const current = planAction({
       ...pick(plan, 'verb', 'target', 'own'),
       cluster,
@@ -121,43 +126,47 @@ export const createRunner = (options: RunnerOptions) => {
     return { objections, waitsFor: current.behind ?? [] };
   };
 
-  /** Like `replan`, but stale answers refuse nothing, because the cluster is polled again before the command. */
+  /** Like `replan`, but stale responses refuse nothing, because the cluster is polled again before the command. */
   const replanEarly = (plan: Plan, request: ExecuteOptions, id?: string) => {
     const result = replan(plan, request, id);
-    const hasStaleAnswers = [...options.cluster().instances.values()].some(({ stale }) => stale);
-    return hasStaleAnswers ? { ...result, objections: policyObjections(options, request.reason) } : result;
+    const hasStaleResults = [...options.cluster().instances.values()].some(({ stale }) => stale);
+    return hasStaleResults ? { ...result, objections: policyObjections(options, request.reason) } : result;
   };
 
   /** Admits the action, and waits until those that it conflicts with have ended. Resolves with any objections. */
   const awaitTurn = async (execution: Execution): Promise<readonly string[]> => {
     const { request, abort } = execution;
     const { id, plan } = execution.action;
-    let turn = replanEarly(plan, request);
-    if (turn.objections.length > 0) {
+    let check = replanEarly(plan, request);
+    if (check.objections.length > 0) {
       // The objection may stem from another console's action, which can have ended or be announced by now.
       if (policyObjections(options, request.reason).length === 0) await options.others?.refresh();
-      turn = replanEarly(plan, request);
+      check = replanEarly(plan, request);
     }
-    if (turn.objections.length === 0) admitted.set(id, execution);
+    if (check.objections.length === 0) activeExecutions.set(id, execution);
     // When several actions have waited for the same one, each lets the others finish sending instead of being refused.
     const isNodeBusy = (): boolean =>
       running().some((other) => other.plan.target.node === plan.target.node && !isIdleAction(other));
-    while (turn.objections.length === 0 && turn.waitsFor.length > 0 && !abort.signal.aborted) {
-      const { waitsFor } = turn;
+    while (check.objections.length === 0 && check.waitsFor.length > 0 && !abort.signal.aborted) {
+      const { waitsFor } = check;
       const names = sentenceList(waitsFor.map(actionName));
-      update(execution, { phase: 'waiting', words: `waits until ${names} ${waitsFor[1] ? 'end' : 'ends'}` });
-      const isBlocked = (): boolean => waitsFor.some((other) => admitted.has(other.id)) || isNodeBusy();
+      update(execution, {
+        phase: 'waiting',
+        words: `waits until ${names} ${waitsFor.length > 1 ? 'end' : 'ends'}`,
+      });
+      const isBlocked = (): boolean =>
+        waitsFor.some((other) => activeExecutions.has(other.id)) || isNodeBusy();
       while (isBlocked() && !abort.signal.aborted) {
         await new Promise<void>((resolve) => {
           execution.wake = resolve;
         });
       }
-      turn = replanEarly(plan, request, id);
+      check = replanEarly(plan, request, id);
     }
     // The phase changes before anything is awaited, so that the next waiting action finds the node busy.
-    if (turn.objections.length === 0 && !abort.signal.aborted)
+    if (check.objections.length === 0 && !abort.signal.aborted)
       update(execution, { phase: 'audit', words: CHECKING, startedAtMs: clock.now() });
-    return turn.objections;
+    return check.objections;
   };
 
   const auditFields = ({ action: { id, plan }, request: { reason, part } }: Execution) => ({
@@ -170,50 +179,71 @@ export const createRunner = (options: RunnerOptions) => {
     ...(part && { rollout: part.rollout, step: `step ${part.step} of ${part.of}` }),
   });
 
+  const intentRecord = (execution: Execution): AuditRecord => ({
+    phase: 'intent',
+    ...auditFields(execution),
+    ...pick(execution.action.plan, 'takesAlong', 'starts', 'expectedMs'),
+    before: invocationsOf(options.cluster(), execution.action.plan),
+  });
+
+  const outcomeRecord = (execution: Execution, end: ActionEnd, startedAtMs: number): AuditRecord => {
+    const { runs } = execution.action;
+    return {
+      phase: 'outcome',
+      ...auditFields(execution),
+      outcome: end.outcome,
+      words: end.message,
+      durationMs: Math.round(clock.monotonic() - startedAtMs),
+      exitCode: end.exitCode,
+      left: end.isAbandoned,
+      runs: runs && Object.fromEntries(runs),
+    };
+  };
+
   /** `input` is the sudo password, if one is needed. */
   const sendAndVerify = async (
     execution: Execution,
-    link: Link,
+    connection: Link,
     input: string | undefined,
     compare: Comparison | undefined,
   ): Promise<ActionEnd> => {
     const { plan } = execution.action;
     const { signal } = execution.abort;
-    const before = options.cluster().facts.units.get(link.node);
-    let sent = { wallMs: 0, monotonicMs: 0 };
-    const result = await sendCommands(options, plan, link, {
+    const before = options.cluster().facts.units.get(connection.node);
+    let sentAt = { wallMs: 0, monotonicMs: 0 };
+    const result = await sendCommands(options, plan, connection, {
       signal,
       input,
       onOutput: execution.request.onOutput,
       onCommand: (command, isLast) => {
         execution.hasSent = true;
-        sent = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
+        sentAt = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
         if (isLast)
-          update(execution, { phase: 'running', words: `${command.join(' ')} runs on ${link.node}` });
+          update(execution, { phase: 'running', words: `${command.join(' ')} runs on ${connection.node}` });
         else update(execution, { words: 'clearing the start limit' });
       },
     });
     if ('outcome' in result) return result;
     const { lost, lastLine } = result;
     const { awaitsJobEnd } = execution.request;
-    // The job of a timer runs beside other work, just as when its timer starts it.
+    // The job of a timer runs in parallel with other work, just as when its timer starts it.
     const hasReturned = lost === undefined && (plan.isJob || !isHandedOver(plan.verb)) && !plan.own?.reboots;
-    const onProgress = (words: string, stage = words): void =>
-      update(execution, { phase: 'watching', words, stage, ...(hasReturned && { hasReturned }) });
-    const tracked = await track({
+    const onProgress = (message: string, stage = message): void =>
+      update(execution, { phase: 'watching', words: message, stage, ...(hasReturned && { hasReturned }) });
+    const trackedEnd = await track({
       options,
       plan,
       before,
       lost,
-      sentAtMs: sent.monotonicMs,
+      sentAtMs: sentAt.monotonicMs,
       // A command that did not return may have taken effect at any time since it was sent.
-      sinceMs: lost === undefined || plan.own ? clock.now() : Math.min(sent.wallMs, clock.now()),
+      sinceMs: lost === undefined || plan.own ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
       signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
       awaitsJobEnd: awaitsJobEnd !== undefined,
       onProgress,
       onRuns: (runs) => update(execution, { runs }),
     });
-    const end = endedWell(tracked.outcome) && compare ? await compare(tracked, onProgress) : tracked;
+    const end = endedWell(trackedEnd.outcome) && compare ? await compare(trackedEnd, onProgress) : trackedEnd;
     return {
       ...end,
       exitCode: lost === undefined ? 0 : lost.exitCode,
@@ -221,22 +251,23 @@ export const createRunner = (options: RunnerOptions) => {
     };
   };
 
+  /** Takes the action through its checks, the audit log, its commands and the verification. */
   const run = async (execution: Execution): Promise<ActionEnd> => {
     const { request } = execution;
     const { id, plan } = execution.action;
     const { signal } = execution.abort;
-    const begunMs = clock.monotonic();
+    const startedAtMs = clock.monotonic();
     const earlyObjections = await awaitTurn(execution);
     if (signal.aborted) return NOT_SENT;
     if (earlyObjections.length > 0) return refusal(earlyObjections);
-    const link = options.links.link(plan.target.node);
-    if (link === undefined) return refusal([`no ssh to ${plan.target.node}`]);
+    const connection = options.links.link(plan.target.node);
+    if (connection === undefined) return refusal([`no ssh to ${plan.target.node}`]);
 
-    const needsSudo = plan.commands.some(([first]) => first === 'sudo');
-    const password = needsSudo ? await options.password?.inputFor(link, signal) : undefined;
+    const needsSudo = plan.commands.some(([program]) => program === 'sudo');
+    const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
     await options.askObstacles?.(plan);
-    const compare = await beginComparison(options, plan, link, signal);
+    const compare = await beginComparison(options, plan, connection, signal);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithNewAnswers(options, plan, (cluster) => replan(plan, request, id, cluster).objections, signal);
     const lateObjections = await checkAgain();
@@ -244,37 +275,24 @@ export const createRunner = (options: RunnerOptions) => {
     if (lateObjections.length > 0) return refusal(lateObjections);
 
     const claim = await claimTurn(options, plan, {
-      intent: {
-        phase: 'intent',
-        ...auditFields(execution),
-        ...pick(plan, 'takesAlong', 'starts', 'expectedMs'),
-        before: invocationsOf(options.cluster(), plan),
-      },
+      intent: intentRecord(execution),
       objections: (override) => replan(plan, { ...request, ...override }, id).objections,
       checkAgain,
     });
     if (!claim.ok) return refusal(claim.objections);
-    const end = signal.aborted ? NOT_SENT : await sendAndVerify(execution, link, password?.input, compare);
-    if (end.outcome === 'failed') options.password?.doubt(link.node);
+    const end = signal.aborted
+      ? NOT_SENT
+      : await sendAndVerify(execution, connection, password?.input, compare);
+    if (end.outcome === 'failed') options.password?.doubt(connection.node);
 
-    const { runs } = execution.action;
-    const written = await audit.write({
-      phase: 'outcome',
-      ...auditFields(execution),
-      outcome: end.outcome,
-      words: end.message,
-      durationMs: Math.round(clock.monotonic() - begunMs),
-      exitCode: end.exitCode,
-      left: end.isAbandoned,
-      runs: runs && Object.fromEntries(runs),
-    });
+    const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));
     await claim.release(end);
-    return written.ok ? end : { ...end, message: `${end.message} (not in the audit: ${written.problem})` };
+    return withAuditProblem(end, auditResult);
   };
 
   const execute = async (plan: Plan, request: ExecuteOptions): Promise<Action> => {
-    count += 1;
-    const id = `${new Date(clock.now()).toISOString()}-${process.pid}-${count}`;
+    actionCount += 1;
+    const id = `${new Date(clock.now()).toISOString()}-${process.pid}-${actionCount}`;
     const action: Action = {
       id,
       plan,
@@ -285,7 +303,7 @@ export const createRunner = (options: RunnerOptions) => {
     };
     const execution: Execution = { action, request, hasSent: false, abort: new AbortController() };
     const { outcome, message, lastLine } = await run(execution);
-    admitted.delete(id);
+    activeExecutions.delete(id);
     update(execution, {
       phase: 'done',
       endedAtMs: clock.now(),
@@ -302,17 +320,17 @@ export const createRunner = (options: RunnerOptions) => {
       replanEarly(plan, request).objections,
     /** Runs the plan, and resolves with the ended action. Never rejects. */
     execute: (plan: Plan, request: ExecuteOptions = {}): Promise<Action> => {
-      const done = execute(plan, request).finally(() => unsettled.delete(done));
-      unsettled.add(done);
-      return done;
+      const completion = execute(plan, request).finally(() => pendingRuns.delete(completion));
+      pendingRuns.add(completion);
+      return completion;
     },
     cancel,
     running,
     /** Cancels all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
     close: async (): Promise<readonly Action[]> => {
-      for (const id of admitted.keys()) cancel(id);
-      const ended = await Promise.all(unsettled);
-      return ended.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && !isUnsent);
+      for (const id of activeExecutions.keys()) cancel(id);
+      const endedActions = await Promise.all(pendingRuns);
+      return endedActions.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && !isUnsent);
     },
   };
 };

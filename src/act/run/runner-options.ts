@@ -24,7 +24,11 @@ export type RunnerOptions = {
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.
    */
-  readonly inspect?: (link: Link, units: readonly UnitName[], how: InspectOptions) => Promise<Inspection>;
+  readonly inspect?: (
+    connection: Link,
+    units: readonly UnitName[],
+    options: InspectOptions,
+  ) => Promise<Inspection>;
   /** Present only if sudo on the nodes asks for a password. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

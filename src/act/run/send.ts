@@ -10,6 +10,7 @@ import {
   ownExitText,
   ownWaitMs,
 } from '../../model/actions/own-command.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { ABANDONED, type ActionEnd, type LostResult } from '../outcome/goal.ts';
@@ -19,9 +20,9 @@ import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
 
 /**
  * The last command was sent, and its effect has to be verified. `lost` is set unless the command exited with 0.
- * `lastLine` is the last line that a user-defined command printed.
+ * `lastLine` is the last line that a custom command printed.
  */
-type Sent = { readonly lost?: LostResult; readonly lastLine?: string };
+type SentCommand = { readonly lost?: LostResult; readonly lastLine?: string };
 
 /** systemd has signalled some of the processes, or has lost systemctl (daemon-reexec) and continues with the job. */
 const MAY_HAVE_WORKED =
@@ -35,10 +36,13 @@ const lastLineOf = (text: string): string => {
   return /[\p{L}\p{N}]/u.test(line) ? line : '';
 };
 
-const ownCommandResult = (own: OwnCommand, result: RunResult & { ok: true }): Sent | ActionEnd => {
+const customCommandResult = (
+  command: OwnCommand,
+  result: RunResult & { ok: true },
+): SentCommand | ActionEnd => {
   const { exitCode, stdout, stderr, durationMs } = result;
   if (exitCode === 0) return { lastLine: lastLineOf(stdout) };
-  const message = ownExitText(own, exitCode, durationMs);
+  const message = ownExitText(command, exitCode, durationMs);
   return { outcome: 'failed', message, exitCode, lastLine: lastLineOf(stderr) || lastLineOf(stdout) };
 };
 
@@ -70,15 +74,70 @@ const adHocEnd = (result: RunResult, message: string): ActionEnd => {
 const sendAdHoc = async (
   command: OwnCommand,
   argv: readonly string[],
-  link: Link,
+  connection: Link,
   { signal, onCommand, onOutput }: SendOptions,
 ): Promise<ActionEnd> => {
   onCommand(argv, true);
-  const result = await link.run(argv, { ...captureLimits(command), signal });
-  const output = outputOf(command, link.node, result);
+  const result = await connection.run(argv, { ...captureLimits(command), signal });
+  const output = outputOf(command, connection.node, result);
   const end = adHocEnd(result, output.end);
   onOutput?.({ ...output, end: end.message });
   return end;
+};
+
+/** ssh reports this exit code when a signal has ended the remote command. */
+const EXIT_BY_SIGNAL = 255;
+
+/** Whether the exit code is the custom command's own result, and neither a systemctl error nor caused by a reboot. */
+const isCustomExitCode = (command: OwnCommand, exitCode: number): boolean => {
+  const isSystemctlError = isBuiltInReboot(command) && exitCode !== 0;
+  // A reboot may kill the command before the connection closes.
+  const wasKilledByReboot = command.reboots && exitCode === EXIT_BY_SIGNAL;
+  return !isSystemctlError && !wasKilledByReboot;
+};
+
+/** Interprets a non-zero exit code of the last command. */
+const systemctlErrorResult = (
+  options: RunnerOptions,
+  plan: Plan,
+  node: NodeName,
+  command: readonly string[],
+  { exitCode, stderr }: RunResult & { ok: true },
+): SentCommand | ActionEnd => {
+  // A signal ends systemctl, but not the job that it has given to systemd.
+  if (exitCode === EXIT_BY_SIGNAL)
+    return { lost: { why: 'the command was ended by a signal', timedOut: false } };
+  const rights = options.cluster().facts.rights.get(node);
+  const systemctlPath = rights?.by === 'sudo' ? rights.systemctl : undefined;
+  const message = failureSummary(plan, command, exitCode, stderr, systemctlPath);
+  return MAY_HAVE_WORKED.test(stderr)
+    ? { lost: { why: message, timedOut: false, exitCode } }
+    : { outcome: 'failed', message, exitCode };
+};
+
+/** The command that is being sent. `sentSoFar` describes the earlier ones, as in "only reset-failed ran". */
+type SendProgress = {
+  readonly command: readonly string[];
+  readonly isLast: boolean;
+  readonly sentSoFar: string;
+};
+
+/** Interprets a command that has no exit code, because ssh failed, timed out or was cancelled. */
+const sshFailureResult = (
+  plan: Plan,
+  result: RunResult & { ok: false },
+  { command, isLast, sentSoFar }: SendProgress,
+): SentCommand | ActionEnd => {
+  const { kind, detail, remedy } = result.failure;
+  if (kind === 'cancelled') {
+    if (result.sent && isLast) return ABANDONED;
+    const message = result.sent ? `${verbOf(command)} may have run, nothing else was sent` : sentSoFar;
+    return { outcome: 'cancelled', message };
+  }
+  if (!result.sent) return { outcome: 'failed', message: `${sentSoFar}: ${withRemedy(detail, remedy)}` };
+  if (isLast) return { lost: { why: detail, timedOut: kind === 'timeout' } };
+  // The command that matters was not sent. If systemd starts the unit by itself, this action did not cause it.
+  return { outcome: 'failed', message: `${detail}; ${verbOf(plan.commands.at(-1) ?? [])} was not sent` };
 };
 
 /**
@@ -88,44 +147,22 @@ const sendAdHoc = async (
 export const sendCommands = async (
   options: RunnerOptions,
   plan: Plan,
-  link: Link,
-  sending: SendOptions,
-): Promise<Sent | ActionEnd> => {
-  if (isAdHoc(plan.own)) return sendAdHoc(plan.own, plan.commands[0] ?? [], link, sending);
-  const { signal, input, onCommand } = sending;
+  connection: Link,
+  sendOptions: SendOptions,
+): Promise<SentCommand | ActionEnd> => {
+  if (isAdHoc(plan.own)) return sendAdHoc(plan.own, plan.commands[0] ?? [], connection, sendOptions);
+  const { signal, input, onCommand } = sendOptions;
   const timeoutMs = plan.own ? ownWaitMs(plan.own) : commandTimeoutMs(options, plan);
   let sentSoFar = 'nothing was sent';
   for (const [index, command] of plan.commands.entries()) {
     const isLast = index === plan.commands.length - 1;
     onCommand(command, isLast);
-    const result = await link.run(command, { timeoutMs, signal, input });
-    if (result.ok) {
-      const { exitCode, stderr } = result;
-      // A reboot may kill the command before the connection closes, which gives exit code 255.
-      const isSystemctlError = isBuiltInReboot(plan.own) && exitCode !== 0;
-      if (plan.own && !isSystemctlError && !(plan.own.reboots && exitCode === 255))
-        return ownCommandResult(plan.own, result);
-      sentSoFar = `only ${verbOf(command)} ran`;
-      if (!isLast || exitCode === 0) continue;
-      // A signal ends systemctl, but not the job that it has given to systemd.
-      if (exitCode === 255) return { lost: { why: 'the command was ended by a signal', timedOut: false } };
-      const rights = options.cluster().facts.rights.get(link.node);
-      const systemctlPath = rights?.by === 'sudo' ? rights.systemctl : undefined;
-      const message = failureSummary(plan, command, exitCode, stderr, systemctlPath);
-      return MAY_HAVE_WORKED.test(stderr)
-        ? { lost: { why: message, timedOut: false, exitCode } }
-        : { outcome: 'failed', message, exitCode };
-    }
-    const { kind, detail, remedy } = result.failure;
-    if (kind === 'cancelled') {
-      if (result.sent && isLast) return ABANDONED;
-      const message = result.sent ? `${verbOf(command)} may have run, nothing else was sent` : sentSoFar;
-      return { outcome: 'cancelled', message };
-    }
-    if (!result.sent) return { outcome: 'failed', message: `${sentSoFar}: ${withRemedy(detail, remedy)}` };
-    if (isLast) return { lost: { why: detail, timedOut: kind === 'timeout' } };
-    // The command that matters was not sent. If systemd starts the unit by itself, this action did not cause it.
-    return { outcome: 'failed', message: `${detail}; ${verbOf(plan.commands.at(-1) ?? [])} was not sent` };
+    const result = await connection.run(command, { timeoutMs, signal, input });
+    if (!result.ok) return sshFailureResult(plan, result, { command, isLast, sentSoFar });
+    if (plan.own && isCustomExitCode(plan.own, result.exitCode)) return customCommandResult(plan.own, result);
+    if (isLast && result.exitCode !== 0)
+      return systemctlErrorResult(options, plan, connection.node, command, result);
+    sentSoFar = `only ${verbOf(command)} ran`;
   }
   return {};
 };

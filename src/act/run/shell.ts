@@ -23,7 +23,7 @@ export type ShellNotice = { readonly text: string; readonly tone: 'info' | 'refu
 export type Shells = ReturnType<typeof createShells>;
 
 /** Prints the banner, and hands the terminal to the command until it ends. */
-type Run = (command: readonly [string, ...string[]], banner: string) => Promise<ChildEnd>;
+type RunInTerminal = (command: readonly [string, ...string[]], banner: string) => Promise<ChildEnd>;
 
 export type ShellsOptions = Policy & {
   /** Returns the ssh command for a node. Undefined if ssh is off in the configuration. */
@@ -33,66 +33,69 @@ export type ShellsOptions = Policy & {
   readonly clock: Clock;
 };
 
-const refused = (text: string): ShellNotice => ({ text, tone: 'refused' });
+const refusalNotice = (text: string): ShellNotice => ({ text, tone: 'refused' });
 
-type Ended = Pick<Extract<ShellRecord, { readonly phase: 'outcome' }>, 'outcome' | 'words' | 'exitCode'>;
+type ShellOutcome = Pick<
+  Extract<ShellRecord, { readonly phase: 'outcome' }>,
+  'outcome' | 'words' | 'exitCode'
+>;
 
 export const createShells = (options: ShellsOptions) => {
   const { routeTo, audit, cluster, clock } = options;
-  const open = new Set<Promise<ShellNotice>>();
-  let opened = 0;
+  const openSessions = new Set<Promise<ShellNotice>>();
+  let sessionCount = 0;
 
   const endOf = async (
     node: NodeName,
     end: ChildEnd,
     tookMs: number,
     route: Extract<ShellRoute, { readonly ok: true }>,
-  ): Promise<Ended> => {
-    const after = `after ${formatElapsed(tookMs)}`;
+  ): Promise<ShellOutcome> => {
+    const durationText = `after ${formatElapsed(tookMs)}`;
     const name = `shell on ${node}`;
     if (end.kind === 'not-started') return { outcome: 'failed', words: `no ${name}: ${end.reason}` };
     if (end.kind === 'killed')
-      return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${after}` };
+      return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${durationText}` };
     // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
     const failure = end.code === 255 ? await route.lost() : undefined;
     return failure === undefined
-      ? { outcome: 'ended', words: `${name} ended (${end.code}) ${after}`, exitCode: end.code }
-      : { outcome: 'failed', words: `${name} lost ${after}: ${failure.detail}`, exitCode: end.code };
+      ? { outcome: 'ended', words: `${name} ended (${end.code}) ${durationText}`, exitCode: end.code }
+      : { outcome: 'failed', words: `${name} lost ${durationText}: ${failure.detail}`, exitCode: end.code };
   };
 
-  const openAudited = async (node: NodeName, run: Run, reason?: string): Promise<ShellNotice> => {
+  const openAudited = async (node: NodeName, run: RunInTerminal, reason?: string): Promise<ShellNotice> => {
     const [objection] = policyObjections(options, reason);
-    if (objection !== undefined) return refused(objection);
-    if (routeTo === undefined) return refused('ssh is off in the configuration');
+    if (objection !== undefined) return refusalNotice(objection);
+    if (routeTo === undefined) return refusalNotice('ssh is off in the configuration');
     const route = routeTo(node);
-    if (!route.ok) return refused(`no shell on ${node}: ${route.reason}`);
-    opened += 1;
-    const id = `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${opened}`;
+    if (!route.ok) return refusalNotice(`no shell on ${node}: ${route.reason}`);
+    sessionCount += 1;
+    const id = `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${sessionCount}`;
     const fields = { verb: 'shell', target: node, node, commands: [route.words] } as const;
     const record = () => ({ ...recordHeader(id, cluster, clock.now(), reason), ...fields });
-    const written = await audit.write({ phase: 'intent', ...record() });
-    if (!written.ok) return refused(`no shell: ${written.problem} – ${written.remedy}`);
-    const begunMs = clock.monotonic();
+    const intentWrite = await audit.write({ phase: 'intent', ...record() });
+    if (!intentWrite.ok) return refusalNotice(`no shell: ${intentWrite.problem} – ${intentWrite.remedy}`);
+    const startedAtMs = clock.monotonic();
     const end = await run(route.words, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
-    const durationMs = Math.round(clock.monotonic() - begunMs);
-    const ended = await endOf(node, end, durationMs, route);
-    const outcomeWritten = await audit.write({ phase: 'outcome', ...record(), ...ended, durationMs });
-    const text = outcomeWritten.ok
-      ? ended.words
-      : `${ended.words} (not in the audit: ${outcomeWritten.problem})`;
-    return { text, tone: ended.outcome === 'ended' ? 'info' : 'bad' };
+    const durationMs = Math.round(clock.monotonic() - startedAtMs);
+    const shellOutcome = await endOf(node, end, durationMs, route);
+    const outcomeWrite = await audit.write({ phase: 'outcome', ...record(), ...shellOutcome, durationMs });
+    const text = outcomeWrite.ok
+      ? shellOutcome.words
+      : `${shellOutcome.words} (not in the audit: ${outcomeWrite.problem})`;
+    return { text, tone: shellOutcome.outcome === 'ended' ? 'info' : 'bad' };
   };
 
   return {
     /** Opens a shell with `run`. `reason` is the operator's reason, for the audit log. Never rejects. */
-    open: (node: NodeName, run: Run, reason?: string): Promise<ShellNotice> => {
-      const session = openAudited(node, run, reason).finally(() => open.delete(session));
-      open.add(session);
+    open: (node: NodeName, run: RunInTerminal, reason?: string): Promise<ShellNotice> => {
+      const session = openAudited(node, run, reason).finally(() => openSessions.delete(session));
+      openSessions.add(session);
       return session;
     },
     /** Resolves when the ends of all opened shells are in the audit. */
     settled: async () => {
-      await Promise.all(open);
+      await Promise.all(openSessions);
     },
   };
 };

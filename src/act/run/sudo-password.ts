@@ -5,12 +5,12 @@
 import type { NodeName } from '../../model/inventory.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 
-/** Prompts for the password. Resolves with undefined without an answer or a terminal. Never rejects. */
+/** Prompts for the password. Resolves with undefined without a response or a terminal. Never rejects. */
 export type AskPassword = (prompt: string) => Promise<string | undefined>;
 
 export type SudoPassword = ReturnType<typeof createSudoPassword>;
 
-type Secret =
+type SudoInput =
   { readonly ok: true; readonly input: string } | { readonly ok: false; readonly message: string };
 
 const VERIFY_TIMEOUT_MS = 20_000;
@@ -18,29 +18,32 @@ const VERIFY_TIMEOUT_MS = 20_000;
 const VERIFY_COMMAND = ['sudo', '-S', '--prompt=', '-v'];
 const WRONG_PASSWORD = /incorrect password|no password was provided|try again|authentication/iu;
 
-export const createSudoPassword = (ask: AskPassword) => {
-  let answer: Promise<string | undefined> | undefined;
+export const createSudoPassword = (promptForPassword: AskPassword) => {
+  let sharedPrompt: Promise<string | undefined> | undefined;
   const verifiedNodes = new Set<NodeName>();
   return {
     /** Makes the next action on the node verify the password again. The runner calls this after a failure. */
     doubt: (node: NodeName): void => void verifiedNodes.delete(node),
-    /** Resolves with the standard input for sudo on the link's node, or with why nothing can be sent. Never rejects. */
-    inputFor: async (link: Link, signal: AbortSignal): Promise<Secret> => {
-      const { node } = link;
+    /**
+     * Resolves with the standard input for sudo on the connection's node, or with why nothing can be sent. Never
+     * rejects.
+     */
+    inputFor: async (connection: Link, signal: AbortSignal): Promise<SudoInput> => {
+      const { node } = connection;
       // Actions on several nodes at once share one prompt.
-      answer ??= ask(`sudo on ${node} asks for your password: `);
-      const ownAnswer = answer;
+      sharedPrompt ??= promptForPassword(`sudo on ${node} asks for your password: `);
+      const awaitedPrompt = sharedPrompt;
       const forget = (): void => {
-        if (answer === ownAnswer) answer = undefined;
+        if (sharedPrompt === awaitedPrompt) sharedPrompt = undefined;
       };
-      const password = await ownAnswer;
+      const password = await awaitedPrompt;
       if (password === undefined || password === '') {
         forget();
         return { ok: false, message: 'no password for sudo was given; nothing was sent' };
       }
       const input = `${password}\n`;
       if (verifiedNodes.has(node)) return { ok: true, input };
-      const result = await link.run(VERIFY_COMMAND, { timeoutMs: VERIFY_TIMEOUT_MS, signal, input });
+      const result = await connection.run(VERIFY_COMMAND, { timeoutMs: VERIFY_TIMEOUT_MS, signal, input });
       if (result.ok && result.exitCode === 0) {
         verifiedNodes.add(node);
         return { ok: true, input };

@@ -1,4 +1,7 @@
-/** Compares a service across its nodes, and renders the files that differ as unified diffs. */
+/**
+ * Compares a service across its nodes, and renders the files that differ as unified diffs. A trait is one compared
+ * item, such as the unit file, a configuration file or the kernel version.
+ */
 
 import { structuredPatch } from 'diff';
 import { ABSENT, type Trait, traitsOf, type UnitOnNode } from '../../diagnose/clues/traits.ts';
@@ -21,9 +24,9 @@ const LINE_CHARS = 400;
 /** The maximum edit distance. The time that a diff takes grows with its square. */
 const EDITS_MAX = 400;
 
-type Reached = UnitOnNode & { readonly link: Link };
+type NodeSample = UnitOnNode & { readonly link: Link };
 /** The nodes that have the same value of a trait, and the first of them. */
-type Group = {
+type ValueGroup = {
   readonly nodes: string;
   readonly value: string;
   readonly link: Link;
@@ -33,10 +36,14 @@ type Group = {
 export const note = (text: string): ReadLine => ({ text, as: 'note' });
 
 /** Groups the nodes by their value of a trait, the largest group first. A tie goes to the group with a healthy node. */
-const groupsOf = ({ values, paths }: Trait, samples: readonly Reached[]): readonly Group[] => {
-  const all = samples.map((one, index) => ({ ...one, value: values[index], path: paths?.[index] }));
-  return [...Map.groupBy(all, ({ value }) => value)]
-    .toSorted(([, one], [, other]) => other.length - one.length)
+const groupsOf = ({ values, paths }: Trait, samples: readonly NodeSample[]): readonly ValueGroup[] => {
+  const valuedSamples = samples.map((sample, index) => ({
+    ...sample,
+    value: values[index],
+    path: paths?.[index],
+  }));
+  return [...Map.groupBy(valuedSamples, ({ value }) => value)]
+    .toSorted(([, a], [, b]) => b.length - a.length)
     .flatMap(([value, [first, ...rest]]) =>
       value === undefined || first === undefined
         ? []
@@ -51,30 +58,35 @@ const groupsOf = ({ values, paths }: Trait, samples: readonly Reached[]): readon
 const PRIVATE_KEY =
   /(?:PRIVATE|SECRET) KEY(?: BLOCK)? ?----|-BEGIN OpenVPN |NKEY SEED-|PuTTY-User-Key-File-|AGE-SECRET-KEY-|Private-key-format:/u;
 
-const read = async ({ link, path }: Group): Promise<FileText> =>
+const readGroupFile = async ({ link, path }: ValueGroup): Promise<FileText> =>
   path === undefined ? { text: '' } : readFile(shellOn(link), path);
 
-const diffLines = async (usual: Group, from: FileText, other: Group): Promise<readonly ReadLine[]> => {
-  if ('problem' in from) return [note(`${usual.link.node}: ${from.problem}`)];
-  const to = await read(other);
-  if ('problem' in to) return [note(`${other.link.node}: ${to.problem}`)];
-  const label = ({ nodes, value }: Group): string => (value === ABSENT ? `${nodes}: no such file` : nodes);
-  return patchLines({ ...from, label: label(usual) }, { ...to, label: label(other) });
+const diffLines = async (
+  majority: ValueGroup,
+  from: FileText,
+  minority: ValueGroup,
+): Promise<readonly ReadLine[]> => {
+  if ('problem' in from) return [note(`${majority.link.node}: ${from.problem}`)];
+  const to = await readGroupFile(minority);
+  if ('problem' in to) return [note(`${minority.link.node}: ${to.problem}`)];
+  const label = ({ nodes, value }: ValueGroup): string =>
+    value === ABSENT ? `${nodes}: no such file` : nodes;
+  return patchLines({ ...from, label: label(majority) }, { ...to, label: label(minority) });
 };
 
-type Side = { readonly label: string; readonly text: string };
+type DiffSide = { readonly label: string; readonly text: string };
 
-export const patchLines = (from: Side, to: Side): readonly ReadLine[] => {
-  const head: readonly ReadLine[] = [
+export const patchLines = (from: DiffSide, to: DiffSide): readonly ReadLine[] => {
+  const header: readonly ReadLine[] = [
     { text: `--- ${from.label}`, as: 'removed' },
     { text: `+++ ${to.label}`, as: 'added' },
   ];
-  if (PRIVATE_KEY.test(from.text + to.text)) return [...head, note('A private key is not shown.')];
+  if (PRIVATE_KEY.test(from.text + to.text)) return [...header, note('A private key is not shown.')];
   const patch = structuredPatch('', '', from.text, to.text, '', '', { context: 3, maxEditLength: EDITS_MAX });
-  if (patch === undefined) return [...head, note('Too many lines differ.')];
-  if (patch.hunks.length === 0) return [...head, note('No visible character differs.')];
+  if (patch === undefined) return [...header, note('Too many lines differ.')];
+  if (patch.hunks.length === 0) return [...header, note('No visible character differs.')];
   return [
-    ...head,
+    ...header,
     ...patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
       note(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`),
       ...lines.map(
@@ -91,79 +103,111 @@ export const patchLines = (from: Side, to: Side): readonly ReadLine[] => {
 
 const titleOf = ({ name, paths }: Trait): string => paths?.find((path) => path !== undefined) ?? name;
 
-const comparison = async (samples: readonly Reached[], scopeText: string): Promise<readonly ReadLine[]> => {
+/** Names the nodes that have the trait's file, but on which it could not be read. */
+const unreadableNotes = (trait: Trait, samples: readonly NodeSample[]): readonly ReadLine[] => {
+  const nodes = samples
+    .filter((_, index) => trait.paths?.[index] && trait.values[index] === undefined)
+    .map(({ node }) => node);
+  return nodes.length === 0
+    ? []
+    : [note(`The account could not read ${titleOf(trait)} on ${listNodes(nodes)}.`)];
+};
+
+const summaryText = (differingTraits: readonly Trait[], scopeText: string, isIncomplete: boolean): string => {
+  if (differingTraits.length > 0)
+    return `Differences between ${scopeText}: ${differingTraits.map(({ name }) => name).join(', ')}.`;
+  return `${isIncomplete ? 'Everything that could be compared' : 'The service'} is identical on ${scopeText}.`;
+};
+
+const comparisonLines = async (
+  samples: readonly NodeSample[],
+  scopeText: string,
+): Promise<readonly ReadLine[]> => {
   const traits = traitsOf(samples).map((trait) => ({ ...trait, groups: groupsOf(trait, samples) }));
-  const differing = traits.filter(({ groups }) => groups.length > 1);
-  const unread = traits.flatMap((trait) => {
-    const nodes = samples.filter((_, index) => trait.paths?.[index] && trait.values[index] === undefined);
-    const where = listNodes(nodes.map(({ node }) => node));
-    return nodes.length === 0 ? [] : [note(`The account could not read ${titleOf(trait)} on ${where}.`)];
-  });
+  const differingTraits = traits.filter(({ groups }) => groups.length > 1);
+  const unreadableLines = traits.flatMap((trait) => unreadableNotes(trait, samples));
   const isPartial = samples.some(({ manifest }) => manifest.isPartial);
-  const same = traits.filter(({ groups, values }) => groups.length === 1 && !values.includes(undefined));
+  const identicalTraits = traits.filter(
+    ({ groups, values }) => groups.length === 1 && !values.includes(undefined),
+  );
   const lines: ReadLine[] = [
-    differing.length > 0
-      ? { text: `Differences between ${scopeText}: ${differing.map(({ name }) => name).join(', ')}.` }
-      : {
-          text: `${unread.length > 0 || isPartial ? 'Everything that could be compared' : 'The service'} is identical on ${scopeText}.`,
-        },
-    ...unread,
+    { text: summaryText(differingTraits, scopeText, unreadableLines.length > 0 || isPartial) },
+    ...unreadableLines,
     ...(isPartial ? [note('Not all files of its configuration were compared.')] : []),
   ];
-  let diffs = 0;
-  for (const trait of differing) {
-    const [usual, ...others] = trait.groups;
+  let diffCount = 0;
+  for (const trait of differingTraits) {
+    const [majority, ...minorities] = trait.groups;
     lines.push({ text: titleOf(trait), as: 'heading' });
     const isText = trait.paths !== undefined && trait.kind !== 'program';
-    diffs += isText ? others.length : 0;
-    if (usual !== undefined && isText && diffs <= DIFFS_MAX) {
-      const from = await read(usual);
-      lines.push(...(await Promise.all(others.map((other) => diffLines(usual, from, other)))).flat());
+    diffCount += isText ? minorities.length : 0;
+    if (majority !== undefined && isText && diffCount <= DIFFS_MAX) {
+      const from = await readGroupFile(majority);
+      lines.push(
+        ...(await Promise.all(minorities.map((minority) => diffLines(majority, from, minority)))).flat(),
+      );
     } else lines.push(...trait.groups.map(({ nodes, value }) => ({ text: `${nodes}: ${value}` })));
   }
   return [
     ...lines,
     { text: 'Identical on all these nodes', as: 'heading' },
-    note([...new Set(same.map(({ name }) => name))].join(', ')),
+    note([...new Set(identicalTraits.map(({ name }) => name))].join(', ')),
   ];
+};
+
+const isHealthy = ({ verdict }: InstanceState): boolean => verdict === 'ok';
+
+/** Chooses the selected instance, some unhealthy ones, and healthy ones to compare them with. The healthy come first. */
+const chooseMembers = (request: RemotePageRequest, cluster: Cluster, members: readonly InstanceState[]) => {
+  const selectedMembers = members.filter(({ node }) => node === request.node);
+  const faultyMembers = members.filter((member) => !isHealthy(member));
+  const byPriority = new Set([
+    ...selectedMembers,
+    ...faultyMembers.slice(0, NODES_MAX / 2),
+    ...members.filter(isHealthy),
+    ...faultyMembers,
+  ]);
+  const chosenMembers = [...byPriority]
+    .slice(0, NODES_MAX)
+    .toSorted((a, b) => Number(isHealthy(b)) - Number(isHealthy(a)));
+  // A service may have several units. The unit of the most relevant instance is compared wherever it exists.
+  const reference = selectedMembers[0] ??
+    faultyMembers[0] ?? { ...request, node: chosenMembers[0]?.node ?? '' };
+  return { chosenMembers, preferredUnit: unitNameAt(cluster, reference) };
 };
 
 export const readDifferences = async (
   request: RemotePageRequest,
   cluster: Cluster,
-  linkTo: (node: NodeName) => Link | undefined,
+  connectionTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {
   const members = membersOf(cluster, request.service);
-  const isHealthy = ({ verdict }: InstanceState): boolean => verdict === 'ok';
-  const selected = members.filter(({ node }) => node === request.node);
-  const faulty = members.filter((member) => !isHealthy(member));
-  // The selected node, some unhealthy ones, and healthy ones to compare them with.
-  const chosen = [
-    ...new Set([...selected, ...faulty.slice(0, NODES_MAX / 2), ...members.filter(isHealthy), ...faulty]),
-  ]
-    .slice(0, NODES_MAX)
-    .toSorted((one, other) => Number(isHealthy(other)) - Number(isHealthy(one)));
-  const wanted = unitNameAt(cluster, selected[0] ?? faulty[0] ?? { ...request, node: chosen[0]?.node ?? '' });
-  const answers = await Promise.all(
-    chosen.map(async (member): Promise<readonly Reached[]> => {
+  const { chosenMembers, preferredUnit } = chooseMembers(request, cluster, members);
+  const samplesPerMember = await Promise.all(
+    chosenMembers.map(async (member): Promise<readonly NodeSample[]> => {
       const { node } = member;
-      const direct = isLinkUp(cluster, node) ? linkTo(node) : undefined;
-      const link = direct && lowPriority(direct);
+      const ssh = isLinkUp(cluster, node) ? connectionTo(node) : undefined;
+      const link = ssh && lowPriority(ssh);
       const unit =
-        wanted !== undefined && unitOn(cluster, node, wanted) ? wanted : unitNameAt(cluster, member);
+        preferredUnit !== undefined && unitOn(cluster, node, preferredUnit)
+          ? preferredUnit
+          : unitNameAt(cluster, member);
       if (link === undefined || unit === undefined) return [];
       const { units = [], kernel } = (await readManifest(shellOn(link), [unit], systemClock)) ?? {};
       const enablement = unitOn(cluster, node, unit)?.unitFile;
       return units.map((manifest) => ({ node, link, manifest, kernel, enablement }));
     }),
   );
-  const samples = answers.flat();
-  const silent = chosen.filter((_, index) => answers[index]?.length === 0).map(({ node }) => node);
-  const unasked = silent.length === 0 ? [] : [note(`No answer from ${listNodes(silent)}.`)];
-  if (samples.length < 2) return [{ text: 'At least two nodes are needed for a comparison.' }, ...unasked];
+  const samples = samplesPerMember.flat();
+  const silentNodes = chosenMembers
+    .filter((_, index) => samplesPerMember[index]?.length === 0)
+    .map(({ node }) => node);
+  const noResponseNotes = silentNodes.length === 0 ? [] : [note(`No answer from ${listNodes(silentNodes)}.`)];
+  if (samples.length < 2)
+    return [{ text: 'At least two nodes are needed for a comparison.' }, ...noResponseNotes];
   const scopeText =
     samples.length === members.length
       ? allNodes(members.length)
       : `${samples.length} of ${members.length} nodes`;
-  return [...unasked, ...(await comparison(samples, scopeText))];
+  return [...noResponseNotes, ...(await comparisonLines(samples, scopeText))];
 };

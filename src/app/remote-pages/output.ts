@@ -14,7 +14,7 @@ import { note } from './differences.ts';
 
 const OUTPUT_CHARS = 400;
 /** Shared by the groups, so that a long output does not push the others off the page. */
-const LINES = 450;
+const PAGE_LINES = 450;
 
 /** Texts are redacted only for display, after they were compared: nodes that differ in a password are not identical. */
 export const redactedLines = (text: string, lineChars: number): readonly string[] =>
@@ -35,21 +35,19 @@ const groupLines = (group: readonly CommandOutput[], maxLines: number): readonly
   const [first] = group;
   if (first === undefined) return [];
   const lines = linesOf(first);
-  const more = lines.length - maxLines;
+  const omittedCount = lines.length - maxLines;
   return [
     { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${first.end}`, as: 'heading' },
     ...lines.slice(0, maxLines).map((text) => ({ text })),
-    ...(more > 0 ? [note(`${plural(more, 'more line')} left out.`)] : []),
+    ...(omittedCount > 0 ? [note(`${plural(omittedCount, 'more line')} left out.`)] : []),
   ];
 };
 
 /** Nodes with the same output and exit are shown once. The largest group comes first. */
 export const groupedOutput = (outputs: readonly CommandOutput[]): readonly ReadLine[] => {
   const groups = [...Map.groupBy(outputs, ({ end, text }) => `${end}\n${text}`).values()];
-  const linesPerGroup = Math.max(1, Math.floor(LINES / groups.length) - 2);
-  return groups
-    .toSorted((one, other) => other.length - one.length)
-    .flatMap((group) => groupLines(group, linesPerGroup));
+  const linesPerGroup = Math.max(1, Math.floor(PAGE_LINES / groups.length) - 2);
+  return groups.toSorted((a, b) => b.length - a.length).flatMap((group) => groupLines(group, linesPerGroup));
 };
 
 /** Runs the confirmed plan of an ad hoc command. `show` gets the whole page whenever a node has answered. */
@@ -60,12 +58,14 @@ export const runAndShowOutput = async (
   show: (lines: readonly ReadLine[]) => void,
 ): Promise<void> => {
   const outputs = new Map<NodeName, CommandOutput>();
-  const markNotRun = (node: NodeName, why: string): void => {
-    if (!outputs.has(node)) outputs.set(node, { node, end: 'not run', text: why });
+  const markNotRun = (node: NodeName, reason: string): void => {
+    if (!outputs.has(node)) outputs.set(node, { node, end: 'not run', text: reason });
   };
   const update = (): void => {
-    const all = plan.targets.map(({ node }) => outputs.get(node) ?? { node, end: 'no result yet', text: '' });
-    show([note(`$ ${plan.own?.adHocLine}`), ...groupedOutput(all)]);
+    const nodeOutputs = plan.targets.map(
+      ({ node }) => outputs.get(node) ?? { node, end: 'no result yet', text: '' },
+    );
+    show([note(`$ ${plan.own?.adHocLine}`), ...groupedOutput(nodeOutputs)]);
   };
   const onOutput = (output: CommandOutput): void => {
     outputs.set(output.node, output);
@@ -73,7 +73,7 @@ export const runAndShowOutput = async (
   };
   for (const { target, why } of plan.leftOut) markNotRun(target.node, why);
   update();
-  const ended = await rollouts.execute(plan, { ...request, onOutput });
-  for (const step of ended.steps) markNotRun(step.plan.target.node, (step.action ?? ended).words);
+  const rollout = await rollouts.execute(plan, { ...request, onOutput });
+  for (const step of rollout.steps) markNotRun(step.plan.target.node, (step.action ?? rollout).words);
   update();
 };

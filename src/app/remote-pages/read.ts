@@ -19,75 +19,82 @@ import { groupedOutput, redactedLines } from './output.ts';
 type Reader = (
   request: RemotePageRequest,
   cluster: Cluster,
-  link: (node: NodeName) => Link | undefined,
+  connectionTo: (node: NodeName) => Link | undefined,
 ) => Promise<readonly ReadLine[]>;
 
 const LINE_CHARS = 2000;
 
+/** `systemctl status` exits with this code for a unit that does not run, which is no error here. */
+const INACTIVE_UNIT_EXIT_CODE = 3;
+
 /** Reads the page of a unit that is not watched: the output of `systemctl status`, and its unit file. */
-const readUnit: Reader = async ({ service: unit, node = '' }, _, linkTo) => {
-  const link = linkTo(node);
-  const read = link
+const readUnit: Reader = async ({ service: unit, node = '' }, _, connectionTo) => {
+  const connection = connectionTo(node);
+  const results = connection
     ? [
-        await readText(shellOn(link), statusCommand(unit), 3),
-        await readText(shellOn(link), catCommand({ unit })),
+        await readText(shellOn(connection), statusCommand(unit), INACTIVE_UNIT_EXIT_CODE),
+        await readText(shellOn(connection), catCommand({ unit })),
       ]
     : [];
-  return read.flatMap((one, at) => [
-    { text: at === 0 ? `Status on ${node}` : 'Unit file', as: 'heading' } as const,
-    ...redactedLines('text' in one ? one.text : one.problem, LINE_CHARS).map((text) => ({ text })),
+  return results.flatMap((result, index) => [
+    { text: index === 0 ? `Status on ${node}` : 'Unit file', as: 'heading' } as const,
+    ...redactedLines('text' in result ? result.text : result.problem, LINE_CHARS).map((text) => ({ text })),
   ]);
 };
 
 const NODES_MAX = 100;
 const DIFFS_MAX = 12;
 
-const nodeList = (some: readonly { readonly node: NodeName }[]): string =>
-  listNodes(some.map(({ node }) => node));
+const nodeList = (nodeResults: readonly { readonly node: NodeName }[]): string =>
+  listNodes(nodeResults.map(({ node }) => node));
 
 /** Reads the unit file of a service with its drop-ins, and folds the nodes on which it is the same. */
-const readUnitFile: Reader = async (request, cluster, linkTo) => {
+const readUnitFile: Reader = async (request, cluster, connectionTo) => {
   const members = instancesOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
-  const answers = await Promise.all(
+  const results = await Promise.all(
     members.slice(0, NODES_MAX).map(async ({ node, unit }) => {
-      const link = isLinkUp(cluster, node) ? linkTo(node) : undefined;
+      const connection = isLinkUp(cluster, node) ? connectionTo(node) : undefined;
       return {
         node,
         unit,
-        ...(link && unit
-          ? await readText(shellOn(lowPriority(link)), catCommand(unit))
+        ...(connection && unit
+          ? await readText(shellOn(lowPriority(connection)), catCommand(unit))
           : { problem: 'no answer' }),
       };
     }),
   );
-  const read = answers.filter((one) => 'text' in one);
-  const unread = answers.filter((one) => 'problem' in one);
-  const problems = [...Map.groupBy(unread, ({ problem }) => problem)].map(([problem, some]) =>
-    note(`${nodeList(some)}: ${problem}`),
+  const files = results.filter((result) => 'text' in result);
+  const failures = results.filter((result) => 'problem' in result);
+  const problems = [...Map.groupBy(failures, ({ problem }) => problem)].map(([problem, nodeResults]) =>
+    note(`${nodeList(nodeResults)}: ${problem}`),
   );
-  const groups = [...Map.groupBy(read, ({ text }) => text)]
-    .toSorted(([, one], [, other]) => other.length - one.length)
-    .map(([text, some]) => ({ text, label: nodeList(some) }));
-  const [usual, ...others] = groups;
-  if (usual === undefined) return [{ text: 'The unit file could not be read.' }, ...problems];
+  const versions = [...Map.groupBy(files, ({ text }) => text)]
+    .toSorted(([, a], [, b]) => b.length - a.length)
+    .map(([text, nodeResults]) => ({ text, label: nodeList(nodeResults) }));
+  const [commonVersion, ...otherVersions] = versions;
+  if (commonVersion === undefined) return [{ text: 'The unit file could not be read.' }, ...problems];
   const scopeText =
-    read.length === members.length
-      ? allNodes(read.length)
-      : `the ${read.length} of ${members.length} nodes that were read`;
-  const verdict =
-    others.length === 0
+    files.length === members.length
+      ? allNodes(files.length)
+      : `the ${files.length} of ${members.length} nodes that were read`;
+  const summary =
+    otherVersions.length === 0
       ? `The unit file is identical on ${scopeText}.`
-      : `The unit file has ${groups.length} versions across ${scopeText}: ${groups.map(({ label }) => label).join(' | ')}.`;
-  const stale = read.filter(({ unit }) => unit?.needsReload);
+      : `The unit file has ${versions.length} versions across ${scopeText}: ${versions.map(({ label }) => label).join(' | ')}.`;
+  const unloadedFiles = files.filter(({ unit }) => unit?.needsReload);
   return [
-    ...(members.length > 1 ? [{ text: verdict }] : []),
+    ...(members.length > 1 ? [{ text: summary }] : []),
     ...problems,
-    ...(stale.length === 0
+    ...(unloadedFiles.length === 0
       ? []
-      : [{ text: `On ${nodeList(stale)}, systemd has not read this version yet. Run daemon-reload.` }]),
-    ...others.slice(0, DIFFS_MAX).flatMap((other) => patchLines(usual, other)),
-    { text: usual.label, as: 'heading' },
-    ...redactedLines(usual.text, LINE_CHARS).map(
+      : [
+          {
+            text: `On ${nodeList(unloadedFiles)}, systemd has not read this version yet. Run daemon-reload.`,
+          },
+        ]),
+    ...otherVersions.slice(0, DIFFS_MAX).flatMap((version) => patchLines(commonVersion, version)),
+    { text: commonVersion.label, as: 'heading' },
+    ...redactedLines(commonVersion.text, LINE_CHARS).map(
       (text): ReadLine => (text.startsWith('#') ? note(text) : { text }),
     ),
   ];
@@ -95,16 +102,26 @@ const readUnitFile: Reader = async (request, cluster, linkTo) => {
 
 const NODES_AT_ONCE = 32;
 
-const runOn = async (command: OwnCommand, node: NodeName, link: Link | undefined): Promise<CommandOutput> =>
-  link === undefined
+const runOn = async (
+  command: OwnCommand,
+  node: NodeName,
+  connection: Link | undefined,
+): Promise<CommandOutput> =>
+  connection === undefined
     ? { node, end: 'no ssh connection', text: '' }
-    : outputOf(command, node, await lowPriority(link).run(ownCommandWords(command), captureLimits(command)));
+    : outputOf(
+        command,
+        node,
+        await lowPriority(connection).run(ownCommandWords(command), captureLimits(command)),
+      );
 
 /** Runs a read-only command that the operator has configured. */
-const readOutput: Reader = async ({ run }, cluster, linkTo) => {
+const readOutput: Reader = async ({ run }, cluster, connectionTo) => {
   if (run === undefined) return [];
   const outputs = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
-    run.nodes.map((node) => () => runOn(run.own, node, isLinkUp(cluster, node) ? linkTo(node) : undefined)),
+    run.nodes.map(
+      (node) => () => runOn(run.own, node, isLinkUp(cluster, node) ? connectionTo(node) : undefined),
+    ),
   );
   return [note(remoteCommand(run.own.run)), ...groupedOutput(outputs)];
 };
@@ -120,10 +137,12 @@ const READERS: Readonly<Record<RemotePageKind, Reader>> = {
 const LINES_MAX = 500;
 
 /** Reads the page of any kind. Never rejects: an error becomes a line of the page. */
-export const readPage: Reader = async (request, cluster, link) => {
-  const lines = await READERS[request.kind](request, cluster, link).catch(() => [
+export const readPage: Reader = async (request, cluster, connectionTo) => {
+  const lines = await READERS[request.kind](request, cluster, connectionTo).catch(() => [
     { text: 'The answers of the nodes could not be read.' },
   ]);
-  const more = lines.length - LINES_MAX;
-  return more > 0 ? [...lines.slice(0, LINES_MAX), note(`${more} more lines are left out.`)] : lines;
+  const omittedCount = lines.length - LINES_MAX;
+  return omittedCount > 0
+    ? [...lines.slice(0, LINES_MAX), note(`${omittedCount} more lines are left out.`)]
+    : lines;
 };

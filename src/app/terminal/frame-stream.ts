@@ -7,50 +7,53 @@ import {
 } from '@alcalzone/ansi-tokenize';
 import { isNarrow } from '../../views/narrow.ts';
 
-const place = (row: number, column: number): string => `\u001b[${row + 1};${column + 1}H`;
-const placeInRow = (column: number): string => `\u001b[${column + 1}G`;
-const ERASE_REST = '\u001b[K';
+const moveCursor = (row: number, column: number): string => `\u001b[${row + 1};${column + 1}H`;
+const moveToColumn = (column: number): string => `\u001b[${column + 1}G`;
+const ERASE_TO_LINE_END = '\u001b[K';
 const ERASE_ALL = '\u001b[H\u001b[J';
 
 /** Fewer unchanged cells than this between two changes are rewritten, because moving the cursor takes as many bytes. */
-const GAP = 5;
+const MIN_SKIPPED_CELLS = 5;
 
 /** The SGR codes that end underline, inverse and background colour, the only styles that are visible on a space. */
-const SEEN_ON_BLANKS = new Set(['\u001b[24m', '\u001b[27m', '\u001b[49m']);
+const VISIBLE_ON_BLANKS = new Set(['\u001b[24m', '\u001b[27m', '\u001b[49m']);
 
-const lookOf = (cell: StyledChar | undefined): string =>
-  cell === undefined ||
-  (cell.value === ' ' && !cell.styles.some(({ endCode }) => SEEN_ON_BLANKS.has(endCode)))
-    ? ' '
-    : cell.styles.reduce((look, { code }) => look + code, cell.value);
+/** Returns a text that is equal for two cells that look the same. */
+const appearanceOf = (cell: StyledChar | undefined): string => {
+  if (cell === undefined) return ' ';
+  const isBlank = cell.value === ' ' && !cell.styles.some(({ endCode }) => VISIBLE_ON_BLANKS.has(endCode));
+  return isBlank ? ' ' : cell.styles.reduce((text, { code }) => text + code, cell.value);
+};
+
+type CellRange = { from: number; to: number };
 
 /** Returns the ranges `[from, to)` of the cells that have changed. */
-const changedRuns = (
-  before: readonly StyledChar[],
-  after: readonly StyledChar[],
-): readonly (readonly [number, number])[] => {
-  const runs: [number, number][] = [];
-  for (let at = 0; at < Math.max(before.length, after.length); at += 1) {
-    if (lookOf(before[at]) === lookOf(after[at])) continue;
+const changedRuns = (before: readonly StyledChar[], after: readonly StyledChar[]): readonly CellRange[] => {
+  const runs: CellRange[] = [];
+  for (let index = 0; index < Math.max(before.length, after.length); index += 1) {
+    if (appearanceOf(before[index]) === appearanceOf(after[index])) continue;
     const last = runs.at(-1);
-    if (last !== undefined && at - last[1] < GAP) last[1] = at + 1;
-    else runs.push([at, at + 1]);
+    if (last !== undefined && index - last.to < MIN_SKIPPED_CELLS) last.to = index + 1;
+    else runs.push({ from: index, to: index + 1 });
   }
   return runs;
 };
 
-const changedRow = (row: number, before: string, after: string, isWhole: boolean): string => {
+const rowUpdate = (row: number, before: string, after: string, rewritesWholeRow: boolean): string => {
   if (before === after) return '';
-  if (before === '') return `${place(row, 0)}${after}`;
-  const whole = `${place(row, 0)}${ERASE_REST}${after}`;
-  if (isWhole) return whole;
-  const [old, now] = [styledCharsFromTokens(tokenize(before)), styledCharsFromTokens(tokenize(after))];
+  if (before === '') return `${moveCursor(row, 0)}${after}`;
+  const fullRewrite = `${moveCursor(row, 0)}${ERASE_TO_LINE_END}${after}`;
+  if (rewritesWholeRow) return fullRewrite;
+  const [oldCells, newCells] = [
+    styledCharsFromTokens(tokenize(before)),
+    styledCharsFromTokens(tokenize(after)),
+  ];
   // Terminals disagree on the width of some characters: after one of them, no cell of the row is where it should be.
-  if (![...old, ...now].every(({ value }) => isNarrow(value))) return whole;
-  return changedRuns(old, now)
-    .map(([from, to], index) => {
-      const move = index === 0 ? place(row, from) : placeInRow(from);
-      return `${move}${styledCharsToString(now.slice(from, to))}${to > now.length ? ERASE_REST : ''}`;
+  if (![...oldCells, ...newCells].every(({ value }) => isNarrow(value))) return fullRewrite;
+  return changedRuns(oldCells, newCells)
+    .map(({ from, to }, index) => {
+      const move = index === 0 ? moveCursor(row, from) : moveToColumn(from);
+      return `${move}${styledCharsToString(newCells.slice(from, to))}${to > newCells.length ? ERASE_TO_LINE_END : ''}`;
     })
     .join('');
 };
@@ -62,7 +65,7 @@ const COMPARED_ROWS = 24;
 const ONE_PIECE_CHARS = 300;
 
 /** Wraps long output in synchronised output mode (2026), so that a terminal that supports it draws it all at once. */
-const atOnce = (text: string): string =>
+const synchronised = (text: string): string =>
   text.length > ONE_PIECE_CHARS ? `\u001b[?2026h${text}\u001b[?2026l` : text;
 
 /**
@@ -70,17 +73,17 @@ const atOnce = (text: string): string =>
  * the same. Without `before`, the screen is cleared first. Each row must end the styles that it begins, as Ink's do.
  */
 export const changedCells = (before: readonly string[] | undefined, after: readonly string[]): string => {
-  const isWhole = after.filter((row, at) => row !== before?.[at]).length > COMPARED_ROWS;
+  const rewritesWholeRow = after.filter((row, index) => row !== before?.[index]).length > COMPARED_ROWS;
   const rows = Array.from({ length: Math.max(after.length, before?.length ?? 0) }, (_, row) =>
-    changedRow(row, before?.[row] ?? '', after[row] ?? '', isWhole),
+    rowUpdate(row, before?.[row] ?? '', after[row] ?? '', rewritesWholeRow),
   );
-  return atOnce(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
+  return synchronised(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
 };
 
 /** Apart from frames, Ink writes only sequences that switch terminal modes. */
-const MODES = /^(?:\u001b\[\?\d+[hl])*$/u;
-const ENTER = '\u001b[?1049h';
-const LEAVE = '\u001b[?1049l';
+const MODE_SEQUENCES = /^(?:\u001b\[\?\d+[hl])*$/u;
+const ENTER_ALT_SCREEN = '\u001b[?1049h';
+const LEAVE_ALT_SCREEN = '\u001b[?1049l';
 /**
  * Hides the cursor and disables wrapping. Terminals disagree on the width of some characters; without wrapping, a line
  * that is too long does not shift the other rows. Mode 1007 makes the mouse wheel send arrow keys on the alternate
@@ -90,33 +93,38 @@ const LEAVE = '\u001b[?1049l';
 const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';
 const SCREEN_OFF = '\u001b[?1007r\u001b[?7h\u001b[?25h';
 
-/** `finish` transforms each frame before it is drawn. Nothing is drawn outside the alternate screen. */
-export const createFrameStream = (terminal: NodeJS.WriteStream, finish: (frame: string) => string) => {
+/** `transformFrame` transforms each frame before it is drawn. Nothing is drawn outside the alternate screen. */
+export const createFrameStream = (
+  terminal: NodeJS.WriteStream,
+  transformFrame: (frame: string) => string,
+) => {
   let frame = '';
   let drawnRows: readonly string[] | undefined;
   let isOnScreen = false;
-  let isDue = false;
+  let needsDraw = false;
 
   const draw = (): void => {
-    if (!isDue) return;
-    isDue = false;
-    const rows = finish(frame).split('\n');
+    if (!needsDraw) return;
+    needsDraw = false;
+    const rows = transformFrame(frame).split('\n');
     const changes = changedCells(drawnRows, rows);
     drawnRows = rows;
     if (changes !== '') terminal.write(changes);
   };
   // Ink needs two frames for a box that is measured. Deferring the draw skips the first.
   const drawSoon = (): void => {
-    isDue = isOnScreen;
+    needsDraw = isOnScreen;
     process.nextTick(draw);
   };
   const switchModes = (text: string): string => {
-    if (text !== ENTER && text !== LEAVE) return text;
-    [isDue, drawnRows, isOnScreen] = [false, undefined, text === ENTER];
+    if (text !== ENTER_ALT_SCREEN && text !== LEAVE_ALT_SCREEN) return text;
+    needsDraw = false;
+    drawnRows = undefined;
+    isOnScreen = text === ENTER_ALT_SCREEN;
     return isOnScreen ? `${text}${SCREEN_ON}` : `${SCREEN_OFF}${text}`;
   };
   const write = (text: string, done?: () => void): boolean => {
-    if (!MODES.test(text)) {
+    if (!MODE_SEQUENCES.test(text)) {
       frame = text;
       drawSoon();
       return true;

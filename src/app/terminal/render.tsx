@@ -39,19 +39,19 @@ export type ScreenOptions = {
 type ConsoleProps = {
   readonly control: TerminalControl;
   /** No other program has the terminal. */
-  readonly isHeld: boolean;
+  readonly hasTerminal: boolean;
   readonly acksKeys?: boolean;
   readonly onResize: () => void;
 };
 
-const Console = ({ control, isHeld, acksKeys, onResize }: ConsoleProps) => {
+const Console = ({ control, hasTerminal, acksKeys, onResize }: ConsoleProps) => {
   const { suspendTerminal } = useApp();
   const size = useWindowSize();
-  useKeys({ isActive: isHeld, acksKeys });
+  useKeys({ isActive: hasTerminal, acksKeys });
   useLayoutEffect(() => control.begin(suspendTerminal), [control, suspendTerminal]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each resize, also to the same size, gives a new object
   useLayoutEffect(onResize, [size]);
-  return isHeld && <App />;
+  return hasTerminal && <App />;
 };
 
 /**
@@ -76,37 +76,43 @@ const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
 };
 
 /** Draws in the alternate screen until closed. */
-export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: ScreenOptions): DrawnScreen => {
-  let options = first;
-  let theme = createTheme(options);
-  let isHeld = true;
+export const openScreen = ({
+  store,
+  theme: initialTheme,
+  stdin,
+  stdout,
+  acksKeys,
+}: ScreenOptions): DrawnScreen => {
+  let themeOptions = initialTheme;
+  let theme = createTheme(themeOptions);
+  let hasTerminal = true;
   let isClosed = false;
   // In ASCII mode no other character may reach the terminal, not even the ellipsis with which Ink truncates text.
   const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
   const tree = () => (
     <Providers store={store} theme={theme} onDrawError={debugError}>
-      <Console control={control} isHeld={isHeld} acksKeys={acksKeys} onResize={stream.redraw} />
+      <Console control={control} hasTerminal={hasTerminal} acksKeys={acksKeys} onResize={stream.redraw} />
     </Providers>
   );
   // After unmounting, a rerender would mount the app again and take the keyboard.
   const update = (): void => {
     if (!isClosed) ink.rerender(tree());
   };
-  const hold = (now: boolean): void => {
-    isHeld = now;
+  const setHasTerminal = (value: boolean): void => {
+    hasTerminal = value;
     update();
   };
   const control = createTerminalControl({
     stopReading: () => {
-      hold(false);
+      setHasTerminal(false);
       return releaseStdin(stdin);
     },
     takeBack: async () => {
-      const hasDropped = await drainStdin(stdin);
+      const hasDroppedKeys = await drainStdin(stdin);
       // Changes of size were signalled to the program that had the terminal, not to this process.
       process.emit('SIGWINCH');
-      if (hasDropped) store.dispatch({ kind: 'returned', isSudden: true });
-      hold(true);
+      if (hasDroppedKeys) store.dispatch({ kind: 'returned', isSudden: true });
+      setHasTerminal(true);
     },
   });
   const stopResizing = resizeOnSignal(stdout);
@@ -141,8 +147,8 @@ export const openScreen = ({ store, theme: first, stdin, stdout, acksKeys }: Scr
     runInForeground: control.runInForeground,
     suspend: control.suspend,
     retheme: (next) => {
-      if (isDeepStrictEqual(next, options)) return;
-      options = next;
+      if (isDeepStrictEqual(next, themeOptions)) return;
+      themeOptions = next;
       theme = createTheme(next);
       update();
     },

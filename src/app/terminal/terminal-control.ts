@@ -1,11 +1,11 @@
 /** Hands the terminal to a child process or the shell, and takes it back. Only one of them has it at a time. */
-import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as nextLoopTurn, setTimeout as sleep } from 'node:timers/promises';
 
 type Suspension = { readonly resume: () => Promise<void> };
 /** Takes the screen off the terminal: cooked mode, main screen, and nothing is drawn until `resume`. */
 type Suspend = () => Promise<Suspension>;
 
-type Handling = {
+type InputHandlers = {
   /** Stops reading keys, so that others get them. */
   readonly stopReading: () => Promise<void>;
   /** Takes the terminal back for the screen. Keys that were meant for another program are read and dropped. */
@@ -15,7 +15,7 @@ type Handling = {
 export type TerminalControl = ReturnType<typeof createTerminalControl>;
 
 /** With this pid, kill(2) signals the whole process group, including any wrapper that started the console. */
-const OUR_GROUP = 0;
+const PROCESS_GROUP_PID = 0;
 
 /** How long to wait for a stop to take effect. It has none if there is no shell that could continue the process. */
 const STOP_MS = 200;
@@ -24,9 +24,9 @@ const STOP_MS = 200;
 export const releaseStdin = async (stdin: NodeJS.ReadStream): Promise<void> => {
   // The stream keeps reading without a listener, and would take keys from that program. It notices the missing listener
   // one turn of the event loop later, and can be paused only then.
-  await turn();
+  await nextLoopTurn();
   stdin.pause();
-  await turn();
+  await nextLoopTurn();
 };
 
 /** Reads the keyboard in raw mode, and drops keys that were meant for another program. True if there were any. */
@@ -38,25 +38,28 @@ export const drainStdin = async (stdin: NodeJS.ReadStream): Promise<boolean> => 
   stdin.setRawMode(true);
   stdin.on('data', drop).resume();
   // One turn of the event loop reads everything that the terminal holds.
-  await turn();
-  await turn();
+  await nextLoopTurn();
+  await nextLoopTurn();
   stdin.off('data', drop).pause();
-  await turn();
+  await nextLoopTurn();
   return hasDropped;
 };
 
-export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
+export const createTerminalControl = ({ stopReading, takeBack }: InputHandlers) => {
   let suspend: Suspend | undefined;
   let hasChild = false;
   let isStopping = false;
   /** Pending while the screen is off the terminal; never rejects. */
-  let away: Promise<unknown> | undefined;
+  let activeSuspension: Promise<unknown> | undefined;
 
-  const leave = async <Result>(from: Suspend, use: () => Promise<Result>): Promise<Result> => {
-    const { resume } = await from();
+  const suspendAndRun = async <Result>(
+    suspendScreen: Suspend,
+    work: () => Promise<Result>,
+  ): Promise<Result> => {
+    const { resume } = await suspendScreen();
     try {
       await stopReading();
-      return await use();
+      return await work();
     } finally {
       // A screen that was closed meanwhile does not come back.
       if (suspend !== undefined) {
@@ -67,17 +70,17 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
     }
   };
 
-  /** Runs `use` with the screen suspended. Calls are serialised, because the screen cannot be suspended twice. */
-  const whileAway = async <Result>(use: () => Promise<Result>): Promise<Result> => {
-    while (away !== undefined) await away;
+  /** Runs `work` with the screen suspended. Calls are serialised, because the screen cannot be suspended twice. */
+  const whileSuspended = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+    while (activeSuspension !== undefined) await activeSuspension;
     if (suspend === undefined) throw new Error('the screen is not on the terminal');
-    const left = leave(suspend, use);
-    const settled = left.catch(() => {});
-    away = settled;
+    const result = suspendAndRun(suspend, work);
+    const settled = result.catch(() => {});
+    activeSuspension = settled;
     try {
-      return await left;
+      return await result;
     } finally {
-      if (away === settled) away = undefined;
+      if (activeSuspension === settled) activeSuspension = undefined;
     }
   };
 
@@ -94,7 +97,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
     process.kill(pid, 'SIGTSTP');
     await Promise.race([continued, sleep(STOP_MS)]);
     // After a stop the timer is due as well, and is handled before the signal.
-    await turn();
+    await nextLoopTurn();
     process.on('SIGTSTP', onStop);
     return isContinued;
   };
@@ -106,7 +109,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
     else if (!isStopping) {
       isStopping = true;
       // A stop that arrives while the screen is being restored is handled afterwards.
-      whileAway(() => {
+      whileSuspended(() => {
         isStopping = false;
         return suspendProcess();
       }).catch(() => {
@@ -117,7 +120,7 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
 
   // After a stop that cannot be caught (kill -STOP) the shell has had the terminal and changed its modes: take it back.
   const onContinue = (): void => {
-    if (away === undefined) whileAway(async () => {}).catch(() => {});
+    if (activeSuspension === undefined) whileSuspended(async () => {}).catch(() => {});
   };
 
   return {
@@ -133,32 +136,32 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling) => {
       };
     },
     /**
-     * Gives the terminal to `use`, in cooked mode and on the main screen, and redraws everything afterwards. Keys that
-     * are still unread by then are dropped. Returns the result of `use`.
+     * Gives the terminal to `work`, in cooked mode and on the main screen, and redraws everything afterwards. Keys that
+     * are still unread by then are dropped. Returns the result of `work`.
      */
-    runInForeground: <Result>(use: () => Promise<Result>): Promise<Result> =>
-      whileAway(async () => {
+    runInForeground: <Result>(work: () => Promise<Result>): Promise<Result> =>
+      whileSuspended(async () => {
         hasChild = true;
         try {
-          return await use();
+          return await work();
         } finally {
           hasChild = false;
         }
       }),
     /**
      * Stops the whole process group, as Ctrl-Z would. Resolves with false if no shell has job control over it. Calls
-     * `after` when the group continues, before the screen is restored; keys typed from then on are accepted.
+     * `onContinued` when the group continues, before the screen is restored; keys typed from then on are accepted.
      */
-    suspend: (after: () => void): Promise<boolean> =>
-      whileAway(async () => {
-        const wasStopped = await suspendProcess(OUR_GROUP);
-        after();
+    suspend: (onContinued: () => void): Promise<boolean> =>
+      whileSuspended(async () => {
+        const wasStopped = await suspendProcess(PROCESS_GROUP_PID);
+        onContinued();
         return wasStopped;
       }),
     /** Calls `finish` as soon as the screen has the terminal. */
     end: (finish: () => void): void => {
-      if (away === undefined) finish();
-      else void away.then(finish);
+      if (activeSuspension === undefined) finish();
+      else void activeSuspension.then(finish);
     },
   };
 };

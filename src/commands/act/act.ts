@@ -40,7 +40,7 @@ const flags = {
 
 type Context = CommandContext<typeof flags>;
 
-const TARGETS: Readonly<Record<ActionTarget['kind'], readonly Row[]>> = {
+const TARGET_HELP: Readonly<Record<ActionTarget['kind'], readonly Row[]>> = {
   instance: [
     ['SERVICE@NODE', 'a service on one node; a unit name works too'],
     ['@TAG', 'in place of NODE: all nodes with this tag'],
@@ -87,16 +87,16 @@ export const chooseBatch = (
   return rolling || (rolls && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
 };
 
-const act = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
+const runAction = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
     throw refusal('--timeout must be greater than 0', 'Leave out --timeout, or write 90s.');
   const config = await loadConfigFor(context);
-  const named = readTargets(verb, targetArgs, node, config);
-  const steps = named.targets.filter(({ kind }) => kind === 'step');
-  if (verb === 'restart' && steps.length > 0 && steps.length < named.targets.length)
+  const selection = readTargets(verb, targetArgs, node, config);
+  const steps = selection.targets.filter(({ kind }) => kind === 'step');
+  if (verb === 'restart' && steps.length > 0 && steps.length < selection.targets.length)
     throw refusal('steps cannot be restarted together with services or nodes', 'Use one command for each.');
-  const batch = chooseBatch(verb, named.targets.length, context.flags);
+  const batch = chooseBatch(verb, selection.targets.length, context.flags);
   if (!config.ssh.enabled) {
     const remedy = 'Actions need ssh. Set ssh.enabled: true.';
     throw refusal('ssh is off in the configuration', remedy, exitCode.config);
@@ -112,34 +112,34 @@ const act = async (verb: Verb, targetArgs: readonly string[], context: Context):
     throw refusal('read-only: actions are refused', remedy, exitCode.noPermission);
   }
   const { planAndRun } = await import('./plan-and-run.ts');
-  const order = { ...named, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
+  const request = { ...selection, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
   const askPassword = canAsk(context) ? (prompt: string) => readHidden(prompt, 2) : undefined;
-  return withApp({ config, askPassword }, context, (app) => planAndRun(app, order, context));
+  return withApp({ config, askPassword }, context, (app) => planAndRun(app, request, context));
 };
 
 const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => ({
   title: 'Targets',
-  rows: kinds.flatMap((kind) => TARGETS[kind]),
+  rows: kinds.flatMap((kind) => TARGET_HELP[kind]),
   after:
     'The plan and its effects are shown before you confirm. The default is no. For a dangerous action, ' +
     'type the name of the target, or give that name with --confirm; --yes is not enough.',
 });
 
-const targetWords = { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true } as const;
+const targetArguments = { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true } as const;
 
-const shared = { flags, exits: ACTION_EXITS, answersByExitCode: true } as const;
+const commonSpec = { flags, exits: ACTION_EXITS, answersByExitCode: true } as const;
 
 /** `specialCases`: the targets for which the verb is replaced or extended; see act/plan/choose-verb.ts. */
 const verbCommand = (verb: Verb, specialCases: readonly Row[], examples: readonly Row[]): Command =>
   defineCommand({
-    ...shared,
-    words: targetWords,
+    ...commonSpec,
+    words: targetArguments,
     sections: [
       targetsSection(commandTargets(verb)),
       ...(specialCases.length === 0 ? [] : [{ title: 'Special cases', rows: specialCases }]),
     ],
     examples,
-    run: (context) => act(verb, context.words, context),
+    run: (context) => runAction(verb, context.words, context),
   });
 
 const SYSTEMCTL_HELP: Readonly<Record<(typeof SYSTEMCTL_VERBS)[number], string>> = {
@@ -189,9 +189,9 @@ export const actionCommands = {
     ],
   ),
   systemctl: defineCommand({
-    ...shared,
+    ...commonSpec,
     words: {
-      ...targetWords,
+      ...targetArguments,
       usage: 'VERB TARGET…',
       first: choice('VERB', 'a verb of this command', SYSTEMCTL_VERBS),
     },
@@ -210,11 +210,11 @@ export const actionCommands = {
       ['plasmatop systemctl reset-failed node03 --yes', 'everything that has failed on a node'],
     ],
     run: async (context) => {
-      const [word, ...targets] = context.words;
-      const verb = SYSTEMCTL_VERBS.find((one) => one === word);
+      const [verbArg, ...targets] = context.words;
+      const verb = SYSTEMCTL_VERBS.find((one) => one === verbArg);
       if (verb === undefined)
         throw refusal('systemctl needs a verb', `Choose one of: ${SYSTEMCTL_VERBS.join(', ')}.`);
-      return act(verb, targets, context);
+      return runAction(verb, targets, context);
     },
   }),
 };

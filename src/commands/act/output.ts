@@ -46,7 +46,7 @@ export type ActWriter = {
 export type ActWriterOptions = {
   readonly verb: Verb;
   /** The verb on the command line. `verb` differs from it if another verb suits the targets better. */
-  readonly asked: Verb;
+  readonly requestedVerb: Verb;
   /** "chainfire@node02", "chainfire on 3 nodes". */
   readonly title: string;
   readonly targets: readonly ActionTarget[];
@@ -80,8 +80,8 @@ export const textWriter = (options: ActWriterOptions): ActWriter => {
     change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.words),
     waits: (words, atMs) => row(atMs, '-', 'waiting', words),
     end: ({ outcome, words, afterMs }) => {
-      const after = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
-      return line(`${outcome}${after}: ${verb} ${title}: ${words}`);
+      const elapsedText = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
+      return line(`${outcome}${elapsedText}: ${verb} ${title}: ${words}`);
     },
   };
 };
@@ -112,11 +112,11 @@ const planJson = (plan: RolloutPlan) => ({
 });
 
 /** Lines for programs, as described in docs/scripts.md. */
-export const jsonWriter = ({ verb, asked, title: about }: ActWriterOptions): ActWriter => {
-  const line = (kind: 'plan' | 'change' | 'end', atMs: number, more: object): string =>
-    jsonLine(atMs, { kind, verb, ...more });
+export const jsonWriter = ({ verb, requestedVerb, title: about }: ActWriterOptions): ActWriter => {
+  const line = (kind: 'plan' | 'change' | 'end', atMs: number, fields: object): string =>
+    jsonLine(atMs, { kind, verb, ...fields });
   return {
-    plan: (plan, _entries, atMs) => line('plan', atMs, { about, asked, ...planJson(plan) }),
+    plan: (plan, _entries, atMs) => line('plan', atMs, { about, asked: requestedVerb, ...planJson(plan) }),
     change: (action, atMs) =>
       line('change', atMs, {
         target: targetName(action.plan.target),

@@ -37,24 +37,28 @@ const valuesOf = async (
 
 /** Returns all candidates for the word `current`. The caller filters them by its beginning. */
 const candidates = async (
-  before: readonly string[],
+  previousArgs: readonly string[],
   current: string,
   environment: Environment,
 ): Promise<readonly string[]> => {
-  const { command, at } = await locateCommand(before);
-  const known = allFlags(command);
-  if (current.startsWith('-')) return Object.keys(known).map((name) => `--${name}`);
-  const tokens = tokenise(at === undefined ? before : before.toSpliced(at, 1), known);
+  const { command, at } = await locateCommand(previousArgs);
+  const knownFlags = allFlags(command);
+  if (current.startsWith('-')) return Object.keys(knownFlags).map((name) => `--${name}`);
+  const tokens = tokenise(at === undefined ? previousArgs : previousArgs.toSpliced(at, 1), knownFlags);
   const flags = new Map(
     tokens.flatMap((token) => (token.kind === 'option' ? [[token.name, token.value]] : [])),
   );
-  const last = tokens.at(-1);
-  const pending = last?.kind === 'option' && last.value === undefined ? known[last.name]?.type : undefined;
-  if (pending !== undefined) return valuesOf(pending, current, flags, environment);
+  const lastToken = tokens.at(-1);
+  const pendingValueType =
+    lastToken?.kind === 'option' && lastToken.value === undefined
+      ? knownFlags[lastToken.name]?.type
+      : undefined;
+  if (pendingValueType !== undefined) return valuesOf(pendingValueType, current, flags, environment);
   if (at === undefined) return COMMANDS;
   const { first, type, many } = command.words ?? {};
   const isFirst = !tokens.some(({ kind }) => kind === 'positional');
-  return valuesOf(isFirst ? (first ?? type) : many && type, current, flags, environment);
+  if (isFirst) return valuesOf(first ?? type, current, flags, environment);
+  return many ? valuesOf(type, current, flags, environment) : [];
 };
 
 /**
@@ -65,11 +69,11 @@ export const completionLines = async (
   [line = '', part]: readonly string[],
   environment: Environment,
 ): Promise<string> => {
-  const [, ...typed] = line.trimStart().split(/\s+/u);
-  const current = typed.pop() ?? '';
-  const all = await candidates(typed, current, environment).catch(() => []);
-  return all
-    .filter((word) => word.startsWith(current) && PLAIN_WORD.test(word))
-    .map((word) => `${word.slice(current.length - (part ?? current).length)}\n`)
+  const [, ...args] = line.trimStart().split(/\s+/u);
+  const current = args.pop() ?? '';
+  const completions = await candidates(args, current, environment).catch(() => []);
+  return completions
+    .filter((completion) => completion.startsWith(current) && PLAIN_WORD.test(completion))
+    .map((completion) => `${completion.slice(current.length - (part ?? current).length)}\n`)
     .join('');
 };

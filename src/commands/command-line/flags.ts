@@ -4,17 +4,17 @@ import { parseDuration, parsePastTime } from '../../model/text/clock-time.ts';
 import { MAIN_VIEWS } from '../../state/main-views.ts';
 
 /** One row of a two-column table in the help. */
-export type Row = readonly [word: string, means: string];
+export type Row = readonly [term: string, description: string];
 
 /** The words that the shell completes: the nodes of the configuration, all its targets, or these fixed words. */
-type Offered = 'nodes' | 'targets' | readonly string[];
+type Completions = 'nodes' | 'targets' | readonly string[];
 
 /** How a flag's value, or an argument, is read. */
 export type ValueType<Value> = {
   /** The name of the value in the help, such as FILE or N. */
   readonly placeholder: string;
-  readonly read: (typed: string) => Value | NotA;
-  readonly offers?: Offered;
+  readonly read: (input: string) => Value | NotA;
+  readonly offers?: Completions;
   /** The value may be a negative number, which otherwise looks like a flag. */
   readonly negative?: true;
 };
@@ -43,18 +43,18 @@ export type Flag = {
 export type Flags = Readonly<Record<string, Flag>>;
 
 /** The parsed values of the flags on the command line. A switch is a boolean, and a repeatable flag is a list. */
-export type FlagValues<Of extends Flags> = {
-  readonly [Name in keyof Of]?: Of[Name] extends { readonly type: ValueType<infer Value> }
-    ? Of[Name] extends { readonly many: true }
+export type FlagValues<Definitions extends Flags> = {
+  readonly [Name in keyof Definitions]?: Definitions[Name] extends { readonly type: ValueType<infer Value> }
+    ? Definitions[Name] extends { readonly many: true }
       ? readonly Value[]
       : Value
     : boolean;
 };
 
 /** Any text. Names are checked against the configuration, once it is read: see targets.ts. */
-export const text = (placeholder: string, offers?: Offered): ValueType<string> => ({
+export const text = (placeholder: string, offers?: Completions): ValueType<string> => ({
   placeholder,
-  read: (typed) => typed,
+  read: (input) => input,
   offers,
 });
 
@@ -64,22 +64,23 @@ export const directory = text('DIR');
 
 export const target = text('TARGET', 'targets');
 
-/** A value from a fixed list. `what` names the type in error messages: "a view". */
-export const choice = <Word extends string>(
+/** A value from a fixed list. `typeName` names the type in error messages: "a view". */
+export const choice = <Choice extends string>(
   placeholder: string,
-  what: string,
-  words: readonly Word[],
-): ValueType<Word> => ({
+  typeName: string,
+  choices: readonly Choice[],
+): ValueType<Choice> => ({
   placeholder,
-  read: (typed) => words.find((word) => word === typed) ?? new NotA(what, suggestName(typed, words)),
-  offers: words,
+  read: (input) =>
+    choices.find((candidate) => candidate === input) ?? new NotA(typeName, suggestName(input, choices)),
+  offers: choices,
 });
 
 export const wholeNumber = (min: number, max: number): ValueType<number> => ({
   placeholder: 'N',
-  read: (typed) =>
-    /^-?\d+$/u.test(typed) && Number(typed) >= min && Number(typed) <= max
-      ? Number(typed)
+  read: (input) =>
+    /^-?\d+$/u.test(input) && Number(input) >= min && Number(input) <= max
+      ? Number(input)
       : new NotA(`a number from ${min} to ${max}`, 'Write a whole number.'),
   negative: min < 0 || undefined,
 });
@@ -89,8 +90,8 @@ const MAX_DURATION_MS = 7 * 24 * 3_600_000;
 /** A duration such as `90s` or `1h30m`, parsed to ms. The maximum is one week. */
 export const duration: ValueType<number> = {
   placeholder: '10m',
-  read: (typed) => {
-    const ms = typed === '0' ? 0 : parseDuration(typed);
+  read: (input) => {
+    const ms = input === '0' ? 0 : parseDuration(input);
     return ms !== undefined && ms <= MAX_DURATION_MS
       ? ms
       : new NotA('a duration', 'Write it like 90s, 10m or 1h30m, at most 7d.');
@@ -100,8 +101,8 @@ export const duration: ValueType<number> = {
 /** A past time such as `2h` or `today`, parsed to a function of the current time. Both are ms since the epoch. */
 export const time: ValueType<(nowMs: number) => number> = {
   placeholder: 'WHEN',
-  read: (typed) =>
-    parsePastTime(typed) ?? new NotA('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
+  read: (input) =>
+    parsePastTime(input) ?? new NotA('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
 };
 
 /** The section of the help for a command with a flag of the type `time`. */
@@ -120,9 +121,9 @@ const MAX_SPEED = 1000;
 /** How many times faster than real time. */
 export const speed: ValueType<number> = {
   placeholder: 'X',
-  read: (typed) =>
-    /^\d+(?:\.\d+)?$/u.test(typed) && Number(typed) > 0 && Number(typed) <= MAX_SPEED
-      ? Number(typed)
+  read: (input) =>
+    /^\d+(?:\.\d+)?$/u.test(input) && Number(input) > 0 && Number(input) <= MAX_SPEED
+      ? Number(input)
       : new NotA('a speed', `Write a number above 0, at most ${MAX_SPEED}, as in --speed 2.`),
 };
 

@@ -30,19 +30,19 @@ const flagRows = (flags: Flags): readonly Row[] =>
 
 /** The help of the program. It fits a terminal of 80×24. */
 export const programHelp = (): string => {
-  const featured = GROUPS.flatMap(([, names]) => names);
-  const width = Math.max(...featured.map((name) => name.length));
+  const featuredCommands = GROUPS.flatMap(([, names]) => names);
+  const width = Math.max(...featuredCommands.map((name) => name.length));
   const groups = GROUPS.map(([title, names]) =>
     table(
       title,
       names.map((name) => [name.padEnd(width), summarise(name)]),
     ),
   );
-  const others = COMMANDS.filter((name) => !featured.includes(name));
+  const otherCommands = COMMANDS.filter((name) => !featuredCommands.includes(name));
   return `${[
     'plasmatop: watch a cluster of systemd services, find the cause, act over SSH',
     groups.join('\n'),
-    paragraph(`More commands: ${others.join(', ')}`),
+    paragraph(`More commands: ${otherCommands.join(', ')}`),
     twoColumns([
       [flagText('config', everywhere.config), 'the configuration (default: the first plasmatop.yaml)'],
       ['NODE..., -i FILE', 'these nodes, or an Ansible inventory; else this host'],
@@ -58,8 +58,8 @@ const COMMON_EXITS: readonly Row[] = [
 ];
 
 /** Merges a command's own exit codes with the common ones, sorted by number. */
-export const exitRows = (own: readonly Row[]): readonly Row[] =>
-  [...new Map([...COMMON_EXITS, ...own])].toSorted(
+export const exitRows = (commandExits: readonly Row[]): readonly Row[] =>
+  [...new Map([...COMMON_EXITS, ...commandExits])].toSorted(
     ([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10),
   );
 
@@ -72,7 +72,7 @@ export const commandHelp = (name: CommandName, command: Command): string => {
       table(title, rows),
       ...(after === undefined ? [] : [paragraph(after)]),
     ]),
-    ['Examples', ...examples.map(([line, why]) => `  ${line}\n      ${why}`)].join('\n'),
+    ['Examples', ...examples.map(([line, purpose]) => `  ${line}\n      ${purpose}`)].join('\n'),
     ...(exits === undefined ? [] : [table('Exit codes', exitRows(exits))]),
     table('Common flags', flagRows(commonFlags(command))),
   ].join('\n\n')}\n`;

@@ -1,40 +1,59 @@
 /** Lists the commands, in the order of the docs. Modules are loaded on demand, so the summaries are kept here. */
 import type { Command } from '../command.ts';
 
-type Listed = readonly [summary: string, load: () => Promise<{ readonly command: Command }>];
+type CommandEntry = { readonly summary: string; readonly load: () => Promise<{ readonly command: Command }> };
 
-const action = (name: 'restart' | 'start' | 'stop' | 'systemctl') => async () => ({
+const actionLoader = (name: 'restart' | 'start' | 'stop' | 'systemctl') => async () => ({
   command: (await import('../act/act.ts')).actionCommands[name],
 });
 
-const LIST = {
-  watch: ['open the console (default)', () => import('../console/watch.ts')],
-  status: ['print the status once', () => import('../status/status.ts')],
-  logs: ['print the journals of several nodes, merged by time', () => import('../logs.ts')],
-  restart: ['restart a service, step or node and watch it recover', action('restart')],
-  start: ['start a service, or all services of a node', action('start')],
-  stop: ['stop a service or node; it stays stopped', action('stop')],
-  systemctl: ['reload, kill and the other verbs of systemctl', action('systemctl')],
-  maintenance: ['add, list or remove maintenance, which silences alerts', () => import('../maintenance.ts')],
-  report: ['write the first draft of an incident report', () => import('../report/report.ts')],
-  demo: ['open the console on a simulated cluster', () => import('../demo.ts')],
-  discover: ['find the services, and write the configuration', () => import('../discover/discover.ts')],
-  doctor: ['check this host, its connections and nodes', () => import('../doctor/doctor.ts')],
-  replay: ['open the console on a recording', () => import('../replay/replay.ts')],
-  wait: ['wait until the cluster is ready or healthy', () => import('../wait/wait.ts')],
-  record: ['record the cluster without a screen, until stopped', () => import('../record.ts')],
-  audit: ['list past actions and how they ended', () => import('../audit.ts')],
-  metrics: ['serve metrics for Prometheus, until stopped', () => import('../metrics/metrics.ts')],
-  trust: ['let the plasmatop.yaml of this folder run programs', () => import('../trust.ts')],
-  completion: ['print the completion script for a shell', () => import('../completion.ts')],
-} satisfies Record<string, Listed>;
+const COMMAND_TABLE = {
+  watch: { summary: 'open the console (default)', load: () => import('../console/watch.ts') },
+  status: { summary: 'print the status once', load: () => import('../status/status.ts') },
+  logs: { summary: 'print the journals of several nodes, merged by time', load: () => import('../logs.ts') },
+  restart: { summary: 'restart a service, step or node and watch it recover', load: actionLoader('restart') },
+  start: { summary: 'start a service, or all services of a node', load: actionLoader('start') },
+  stop: { summary: 'stop a service or node; it stays stopped', load: actionLoader('stop') },
+  systemctl: { summary: 'reload, kill and the other verbs of systemctl', load: actionLoader('systemctl') },
+  maintenance: {
+    summary: 'add, list or remove maintenance, which silences alerts',
+    load: () => import('../maintenance.ts'),
+  },
+  report: {
+    summary: 'write the first draft of an incident report',
+    load: () => import('../report/report.ts'),
+  },
+  demo: { summary: 'open the console on a simulated cluster', load: () => import('../demo.ts') },
+  discover: {
+    summary: 'find the services, and write the configuration',
+    load: () => import('../discover/discover.ts'),
+  },
+  doctor: {
+    summary: 'check this host, its connections and nodes',
+    load: () => import('../doctor/doctor.ts'),
+  },
+  replay: { summary: 'open the console on a recording', load: () => import('../replay/replay.ts') },
+  wait: { summary: 'wait until the cluster is ready or healthy', load: () => import('../wait/wait.ts') },
+  record: {
+    summary: 'record the cluster without a screen, until stopped',
+    load: () => import('../record.ts'),
+  },
+  audit: { summary: 'list past actions and how they ended', load: () => import('../audit.ts') },
+  metrics: {
+    summary: 'serve metrics for Prometheus, until stopped',
+    load: () => import('../metrics/metrics.ts'),
+  },
+  trust: { summary: 'let the plasmatop.yaml of this folder run programs', load: () => import('../trust.ts') },
+  completion: { summary: 'print the completion script for a shell', load: () => import('../completion.ts') },
+} satisfies Record<string, CommandEntry>;
 
-export type CommandName = keyof typeof LIST;
+export type CommandName = keyof typeof COMMAND_TABLE;
 
-export const isCommand = (word: string): word is CommandName => Object.hasOwn(LIST, word);
+export const isCommand = (name: string): name is CommandName => Object.hasOwn(COMMAND_TABLE, name);
 
-export const COMMANDS: readonly CommandName[] = Object.keys(LIST).filter(isCommand);
+export const COMMANDS: readonly CommandName[] = Object.keys(COMMAND_TABLE).filter(isCommand);
 
-export const summarise = (name: CommandName): string => LIST[name][0];
+export const summarise = (name: CommandName): string => COMMAND_TABLE[name].summary;
 
-export const loadCommand = async (name: CommandName): Promise<Command> => (await LIST[name][1]()).command;
+export const loadCommand = async (name: CommandName): Promise<Command> =>
+  (await COMMAND_TABLE[name].load()).command;

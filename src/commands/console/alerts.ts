@@ -1,4 +1,8 @@
-/** Decides when an operator who is not looking at the screen gets an alert. Pure. */
+/**
+ * Decides when an operator who is not looking at the screen gets an alert. `nextAlert` is called after each evaluation
+ * of the cluster. It alerts when the grade (healthy, degraded or down) has changed or a new cause has appeared, once
+ * the fault has lasted long enough. Pure.
+ */
 
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
@@ -16,6 +20,7 @@ export type Alert = {
 };
 
 export type AlertState = {
+  /** The grade that the last alert reported. */
   readonly grade: Grade;
   /** The finding id of the last alert, or its headline if it had no cause. */
   readonly about?: string;
@@ -25,7 +30,7 @@ export type AlertState = {
   readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
   /** By node: when it was last seen shutting down cleanly, or still unreachable after that. */
   readonly reboots?: ReadonlyMap<string, number>;
-  readonly judgedMs?: number;
+  readonly evaluatedAtMs?: number;
   /** When the cluster was last seen to be down. */
   readonly downMs?: number;
   /** The cluster has recovered, and no alert has said so yet. */
@@ -35,14 +40,17 @@ export type AlertState = {
 /** Within one grade, only a new cause raises an alert. One more service that waits for the same cause does not. */
 type Grade = 'healthy' | 'degraded' | 'down';
 
+/** A cause, or undefined for a fault without a known cause, such as failing user requests. */
+type Fault = Finding | undefined;
+
 /** A cause is reported at most once in this time. A fault that begins this soon after an alert counts as part of it. */
 const REPEAT_MS = 60_000;
 
 /** An alert waits this long: an outage often begins with one failure and is complete some seconds later. */
-const SETTLES_MS = 5000;
+const DEFAULT_DELAY_MS = 5000;
 /** How long a planned restart or reboot may leave the cluster degraded, or a service down, before an alert. */
-const RESTART = { degradedMs: 60_000, downMs: 20_000 };
-const REBOOT = { degradedMs: 300_000, downMs: 60_000 };
+const RESTART_GRACE = { degradedMs: 60_000, downMs: 20_000 };
+const REBOOT_GRACE = { degradedMs: 300_000, downMs: 60_000 };
 
 const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
   ok: 'healthy',
@@ -58,63 +66,93 @@ const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
 export const NO_ALERTS: AlertState = { grade: 'healthy', atMs: new Map() };
 
 /** Returns the keys in `AlertState.faults` for a cause. A fault without a known cause has the key ''. */
-const keysOf = (cause?: Finding) => (cause?.subjects.length ? cause.subjects.map(subjectName) : ['']);
+const faultKeys = (cause?: Finding) => (cause?.subjects.length ? cause.subjects.map(subjectName) : ['']);
 
 /** Updates the fault durations of `keys` and the rebooting nodes. A fault that returns within a minute continues. */
-const withTimes = (state: AlertState, { atMs, nodes, facts }: Cluster, keys: string[]): AlertState => {
+const trackFaultsAndReboots = (
+  state: AlertState,
+  { atMs, nodes, facts }: Cluster,
+  keys: string[],
+): AlertState => {
   const faults = new Map([...(state.faults ?? [])].filter(([, { lastMs }]) => atMs - lastMs < REPEAT_MS));
   for (const key of keys) {
     const { forMs = 0, lastMs = atMs } = state.faults?.get(key) ?? {};
-    const moreMs = lastMs === state.judgedMs ? Math.max(0, atMs - lastMs) : 0;
-    faults.set(key, { forMs: forMs + moreMs, lastMs: atMs });
+    // Time counts only if the fault was also present at the previous evaluation.
+    const elapsedMs = lastMs === state.evaluatedAtMs ? Math.max(0, atMs - lastMs) : 0;
+    faults.set(key, { forMs: forMs + elapsedMs, lastMs: atMs });
   }
   const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
   for (const { name, link, power, reachable, sinceMs } of nodes.values()) {
-    if (!reachable && atMs - sinceMs >= REBOOT.degradedMs) continue;
+    if (!reachable && atMs - sinceMs >= REBOOT_GRACE.degradedMs) continue;
     // A clean shutdown closes the ssh connection. After a loss of power or network, the connection only times out.
-    const isJustDisconnected = link.state !== 'none' && atMs - (link.goneMs ?? 0) < SETTLES_MS;
+    const isJustDisconnected = link.state !== 'none' && atMs - (link.goneMs ?? 0) < DEFAULT_DELAY_MS;
     const hasClosed = isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');
     const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
     if (hasClosed || isStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
   }
-  return { ...state, faults, reboots, judgedMs: atMs };
+  return { ...state, faults, reboots, evaluatedAtMs: atMs };
+};
+
+/** The grace periods that apply while a node reboots, or shortly after a unit was stopped or started. */
+const plannedWorkGrace = (
+  cluster: Cluster,
+  deliberateStops: readonly Finding[],
+  reboots: AlertState['reboots'],
+) => {
+  if (reboots?.size) return REBOOT_GRACE;
+  const lastChangeMs = Math.max(
+    ...deliberateStops.map(({ sinceMs }) => sinceMs),
+    ...lastStarts(cluster).values(),
+  );
+  return cluster.atMs - lastChangeMs < RESTART_GRACE.degradedMs ? RESTART_GRACE : undefined;
 };
 
 /** Returns how long a fault must last before it raises an alert. Planned restarts and reboots get more time. */
-const waitMsOf = (cause: Finding | undefined, cluster: Cluster, { reboots }: AlertState): number => {
+const alertDelayMs = (cause: Fault, cluster: Cluster, { reboots }: AlertState): number => {
   const { nodes = [], rhythm } = cause ?? {};
   const isOutage = cause === undefined ? cluster.verdict === 'down' : cause.causesOutage;
-  const isOfReboot = nodes.length > 0 && nodes.every((node) => reboots?.has(node));
-  const ownMs = cause && !isOfReboot ? detectorOf(cause).notifyAfterMs : undefined;
-  const stops = cluster.causes.filter((one) => detectorOf(one).isDeliberate);
-  const changedMs = Math.max(...stops.map(({ sinceMs }) => sinceMs), ...lastStarts(cluster).values());
-  const change = reboots?.size ? REBOOT : cluster.atMs - changedMs < RESTART.degradedMs && RESTART;
-  if (!change || rhythm || ownMs !== undefined) return isOutage ? 0 : (ownMs ?? SETTLES_MS);
-  if (!isOutage) return change.degradedMs;
+  const isOnRebootingNodes = nodes.length > 0 && nodes.every((node) => reboots?.has(node));
+  const detectorDelayMs = cause && !isOnRebootingNodes ? detectorOf(cause).notifyAfterMs : undefined;
+  const deliberateStops = cluster.causes.filter((finding) => detectorOf(finding).isDeliberate);
+  const grace = plannedWorkGrace(cluster, deliberateStops, reboots);
+  if (grace === undefined || rhythm || detectorDelayMs !== undefined)
+    return isOutage ? 0 : (detectorDelayMs ?? DEFAULT_DELAY_MS);
+  if (!isOutage) return grace.degradedMs;
   // Planned work affects one node at a time, so several unavailable nodes are a real outage.
-  const unreachable = [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : name));
-  const stopped = stops.flatMap((one) => (one.causesOutage ? one.nodes : []));
-  return new Set([...unreachable, ...stopped]).size > 1 ? SETTLES_MS : change.downMs;
+  const unreachableNodes = [...cluster.nodes.values()].flatMap(({ name, reachable }) =>
+    reachable ? [] : name,
+  );
+  const nodesWithStops = deliberateStops.flatMap((finding) => (finding.causesOutage ? finding.nodes : []));
+  return new Set([...unreachableNodes, ...nodesWithStops]).size > 1 ? DEFAULT_DELAY_MS : grace.downMs;
 };
 
 /**
  * Finds an unreported cause as severe as the current grade that began at least a minute after the last alert. Two
  * leaders are never part of an earlier fault: they often result from its repair, and lose data while all seems to work.
  */
-const newCause = ({ grade, atMs }: AlertState, causes: readonly Finding[]): Finding | undefined =>
+const findNewCause = (
+  { grade, atMs: reportedAtMs }: AlertState,
+  causes: readonly Finding[],
+): Finding | undefined =>
   causes.find(
     ({ id, verdict, variant, causesOutage, sinceMs }) =>
       (GRADES[verdict] === grade || (causesOutage && grade === 'down')) &&
-      !atMs.has(id) &&
-      (variant === 'two-leaders' || sinceMs - Math.max(...atMs.values()) >= REPEAT_MS),
+      !reportedAtMs.has(id) &&
+      (variant === 'two-leaders' || sinceMs - Math.max(...reportedAtMs.values()) >= REPEAT_MS),
   );
 
 /** Returns the report times to keep. After a recovery, only those that still suppress a repeat are kept. */
-const remembered = ({ grade, atMs }: AlertState, isHealthy: boolean, nowMs: number): AlertState['atMs'] =>
-  isHealthy || grade === 'healthy' ? new Map([...atMs].filter(([, ms]) => nowMs - ms < REPEAT_MS)) : atMs;
+const retainedReportTimes = (
+  { grade, atMs: reportedAtMs }: AlertState,
+  isHealthy: boolean,
+  nowMs: number,
+): AlertState['atMs'] =>
+  isHealthy || grade === 'healthy'
+    ? new Map([...reportedAtMs].filter(([, ms]) => nowMs - ms < REPEAT_MS))
+    : reportedAtMs;
 
 /** The alert for the present state, if there is one, and the state after it. */
-export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
+export const nextAlert = (state: AlertState, cluster: Cluster): AlertDecision => {
   const { headline, causes } = cluster;
   if (headline.verdictWithoutMaintenance === undefined) return alertFor(state, cluster);
   // A fault that went into maintenance is not over, so no recovery is reported. It alerts again after the maintenance.
@@ -124,58 +162,105 @@ export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
   return alertFor(state, { ...cluster, verdict: 'ok', causes: [], headline: { ...headline, sentence } });
 };
 
+/** The impact on users, without the part that is only presumed. */
 const withoutGuess = ({ users = '', guess = '' }: Headline): string => users.replace(guess, '').trim();
 
-type Next = { readonly state: AlertState; readonly alert?: Alert };
+type AlertDecision = { readonly state: AlertState; readonly alert?: Alert };
 
-const alertFor = (before: AlertState, cluster: Cluster): Next => {
-  const { verdict, headline, atMs } = cluster;
+const currentGrade = ({ verdict, services }: Cluster): Grade | undefined => {
   // The verdict is only "degraded" while requests still work, but a lost quorum must alert as "down".
-  const isLost = [...cluster.services.values()].some(({ quorum }) => quorum?.standing === 'lost');
-  const grade = verdict === 'degraded' && isLost ? 'down' : GRADES[verdict];
+  const hasLostQuorum = [...services.values()].some(({ quorum }) => quorum?.standing === 'lost');
+  return verdict === 'degraded' && hasLostQuorum ? 'down' : GRADES[verdict];
+};
+
+/** The faults outside maintenance. */
+const activeFaults = ({ causes }: Cluster, grade: Grade | undefined): readonly Fault[] => {
+  if (grade === undefined || grade === 'healthy') return [];
+  const activeCauses = causes.filter((cause) => !cause.inMaintenance);
+  const isExplained = grade === 'down' ? activeCauses.some((cause) => cause.causesOutage) : causes.length > 0;
+  return isExplained ? activeCauses : [...activeCauses, undefined];
+};
+
+const hasLastedLongEnough = (fault: Fault, cluster: Cluster, state: AlertState): boolean => {
+  const durationsMs = faultKeys(fault).map((key) => state.faults?.get(key)?.forMs ?? 0);
+  return Math.max(...durationsMs) >= alertDelayMs(fault, cluster, state);
+};
+
+/** Alerts about a further cause while the grade stays the same. */
+const alertForNewCause = (
+  state: AlertState,
+  { verdict, headline, atMs }: Cluster,
+  dueCauses: readonly Finding[],
+): AlertDecision => {
+  const finding = state.grade === 'healthy' ? undefined : findNewCause(state, dueCauses);
+  if (finding === undefined) return { state };
+  const cause = `${finding.where}: ${causeText(finding)}`;
+  return {
+    state: { ...state, atMs: new Map([...state.atMs, [finding.id, atMs]]) },
+    alert: { verdict, sentence: finding.summary, users: withoutGuess(headline), cause },
+  };
+};
+
+/** Alerts about a new grade, or about the state after an unreported recovery, unless that would repeat a recent alert. */
+const alertForGrade = (
+  state: AlertState,
+  cluster: Cluster,
+  grade: Grade,
+  dueCauses: readonly Finding[],
+): AlertDecision => {
+  const { verdict, headline, atMs } = cluster;
   const isHealthy = grade === 'healthy';
-  const activeCauses = cluster.causes.filter((one) => !one.inMaintenance);
-  const outages = activeCauses.filter((one) => one.causesOutage);
-  // User requests may fail without a known cause. `undefined` stands for that fault.
-  const unexplained = (grade === 'down' ? outages : cluster.causes).length === 0 ? [undefined] : [];
-  const present = grade === undefined || isHealthy ? [] : [...activeCauses, ...unexplained];
-  const downMs = grade === 'down' ? atMs : before.downMs;
-  const state = withTimes({ ...before, downMs }, cluster, present.flatMap(keysOf));
-  const lastedMs = (cause?: Finding) => keysOf(cause).map((key) => state.faults?.get(key)?.forMs ?? 0);
-  const isDue = (cause?: Finding) => Math.max(...lastedMs(cause)) >= waitMsOf(cause, cluster, state);
+  const topic = (isHealthy ? state.about : dueCauses[0]?.id) ?? headline.sentence;
+  const { hasUnreportedRecovery: _, ...clearedState } = state;
+  if (grade === state.grade && topic === state.about) return { state: clearedState };
+
+  const isWorse = grade === 'down' && state.grade === 'degraded';
+  const isRepeat = atMs - (state.atMs.get(topic) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS;
+  if (isRepeat && !isWorse)
+    return { state: isHealthy ? { ...clearedState, hasUnreportedRecovery: true } : clearedState };
+
+  // A warning may lead the header after a fault, and must not read like more of that fault.
+  const prefix = isHealthy && cluster.warnings.length > 0 ? 'The checks pass again. ' : '';
+  const reportedAtMs = new Map([...retainedReportTimes(state, isHealthy, atMs), [topic, atMs]]);
+  return {
+    state: { ...clearedState, grade, about: topic, atMs: reportedAtMs },
+    alert: {
+      verdict,
+      sentence: `${prefix}${headline.sentence}`,
+      users: withoutGuess(headline),
+      cause: headline.cause ?? '',
+    },
+  };
+};
+
+const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
+  const grade = currentGrade(cluster);
+  const faults = activeFaults(cluster, grade);
+  const downMs = grade === 'down' ? cluster.atMs : previous.downMs;
+  const state = trackFaultsAndReboots({ ...previous, downMs }, cluster, faults.flatMap(faultKeys));
+  const isDue = (fault: Fault): boolean => hasLastedLongEnough(fault, cluster, state);
+
   // After an outage, services recover one by one. That is reported as "degraded" only if it lasts.
   const isRecovering =
-    grade === 'degraded' && state.grade === 'down' && atMs - (downMs ?? 0) < RESTART.degradedMs;
+    grade === 'degraded' && state.grade === 'down' && cluster.atMs - (downMs ?? 0) < RESTART_GRACE.degradedMs;
   if (grade === undefined || isRecovering) return { state };
-  // The reported fault is over, although the cluster is not healthy. If the fault returns, it must alert again.
-  if (!isHealthy && present.length === 0 && state.grade !== 'healthy')
-    return { state: { ...state, about: undefined, hasUnreportedRecovery: true } };
-  if (!isHealthy && !(grade === 'down' ? [...outages, ...unexplained] : present).some(isDue))
-    return { state };
-  const causes = activeCauses.filter(isDue);
-  // A recurring fault that was reported raises no alert when it pauses, nor when it returns.
-  const isReported = causes.length > 0 && causes.every(({ id, rhythm }) => rhythm && state.atMs.has(id));
-  if (isReported && state.grade === 'down' && !state.hasUnreportedRecovery) return { state };
-  if (grade === state.grade && !state.hasUnreportedRecovery) {
-    const another = isHealthy ? undefined : newCause(state, causes);
-    if (another === undefined) return { state };
-    const cause = `${another.where}: ${causeText(another)}`;
-    return {
-      state: { ...state, atMs: new Map([...state.atMs, [another.id, atMs]]) },
-      alert: { verdict, sentence: another.summary, users: withoutGuess(headline), cause },
-    };
+
+  if (grade !== 'healthy') {
+    // The reported fault is over, although the cluster is not healthy. If the fault returns, it must alert again.
+    if (faults.length === 0 && state.grade !== 'healthy')
+      return { state: { ...state, about: undefined, hasUnreportedRecovery: true } };
+    const justifiesGrade = (fault: Fault) =>
+      grade === 'degraded' || fault === undefined || fault.causesOutage;
+    if (!faults.filter(justifiesGrade).some(isDue)) return { state };
   }
-  const about = (isHealthy ? state.about : causes[0]?.id) ?? headline.sentence;
-  const { hasUnreportedRecovery: _, ...rest } = state;
-  if (grade === state.grade && about === state.about) return { state: rest };
-  const isWorse = grade === 'down' && state.grade === 'degraded';
-  if (!isWorse && atMs - (state.atMs.get(about) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS)
-    return { state: isHealthy ? { ...rest, hasUnreportedRecovery: true } : rest };
-  const { cause = '' } = headline;
-  // A warning may lead the header after a fault, and must not read like more of that fault.
-  const sentence = `${isHealthy && cluster.warnings.length > 0 ? 'The checks pass again. ' : ''}${headline.sentence}`;
-  return {
-    state: { ...rest, grade, about, atMs: new Map([...remembered(state, isHealthy, atMs), [about, atMs]]) },
-    alert: { verdict, sentence, users: withoutGuess(headline), cause },
-  };
+
+  const dueCauses = cluster.causes.filter((cause) => !cause.inMaintenance && isDue(cause));
+  if (state.hasUnreportedRecovery) return alertForGrade(state, cluster, grade, dueCauses);
+  // A recurring fault that was reported raises no alert when it pauses, nor when it returns.
+  const isKnownRecurrence =
+    dueCauses.length > 0 && dueCauses.every(({ id, rhythm }) => rhythm && state.atMs.has(id));
+  if (isKnownRecurrence && state.grade === 'down') return { state };
+  return grade === state.grade
+    ? alertForNewCause(state, cluster, dueCauses)
+    : alertForGrade(state, cluster, grade, dueCauses);
 };

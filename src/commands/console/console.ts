@@ -35,7 +35,7 @@ import { recordConsole } from './record.ts';
 import { createForegroundRunner } from './run-in-foreground.ts';
 import type { Follow } from './watch-files.ts';
 
-type PasswordPrompt = { ask?: AskPassword };
+type PasswordPrompt = { read?: AskPassword };
 
 /** How long the first frame waits for unreachable nodes. Connecting continues in the background. */
 const PREFLIGHT_MS = 2500;
@@ -59,11 +59,11 @@ const headlineLine = ({ atMs, headline }: Cluster): string => {
   return timedLine(atMs, verdict, here, sentence, users, cause && `${causeLabel}: ${cause}`, remedy);
 };
 
-/** Writes changes until a signal comes; returns the exit code. `follow` keeps the configuration up to date. */
-const asStream = async (
+/** Writes changes until a signal comes; returns the exit code. `startUpdater` keeps the configuration up to date. */
+const runAsStream = async (
   app: App,
   { stdout, stopped, clock }: CommandContext,
-  follow: Follow | undefined,
+  startUpdater: Follow | undefined,
 ): Promise<number> => {
   if (stopped.aborted) return exitCode.ok;
   let lastSeq = -1;
@@ -88,13 +88,13 @@ const asStream = async (
     lastHeadline = headline;
     write(headlineLine(cluster));
   });
-  const unlisten = app.onConfigured(() => report('the new configuration is now in effect'));
+  const removeConfigListener = app.onConfigured(() => report('the new configuration is now in effect'));
   app.start();
-  const following = follow?.(app);
+  const updater = startUpdater?.(app);
   await untilAborted(stopped);
   unsubscribe();
-  unlisten();
-  following?.stop();
+  removeConfigListener();
+  updater?.stop();
   return exitCode.ok;
 };
 
@@ -103,10 +103,10 @@ const HEAD_START = { perNodeMs: 80, maxMs: 4500 };
 
 /** How long the logins to a large cluster wait for the first direct checks, which they would slow down, ms. */
 const headStartMs = ({ facts }: AppState): number => {
-  const { size } = new Set(
+  const { size: nodeCount } = new Set(
     facts.checks.values().flatMap(({ target }) => (needsLogin(target) ? [] : [target.node])),
   );
-  return size <= SMALL_CLUSTER ? 0 : Math.min(HEAD_START.maxMs, size * HEAD_START.perNodeMs);
+  return nodeCount <= SMALL_CLUSTER ? 0 : Math.min(HEAD_START.maxMs, nodeCount * HEAD_START.perNodeMs);
 };
 
 /** ssh may ask for a passphrase or about a host key. It must do so before the screen takes the terminal. */
@@ -121,17 +121,17 @@ const promptForLogins = async ({ links }: App, { stderr, stopped }: CommandConte
 };
 
 /**
- * Shows the cluster of `config` until the operator quits or a signal comes; returns the exit code. `follow`
+ * Shows the cluster of `config` until the operator quits or a signal comes; returns the exit code. `startUpdater`
  * keeps the configuration up to date.
  */
 export const runConsole = async (
   config: Config,
   source: Mode['source'],
   context: CommandContext,
-  follow?: Follow,
+  startUpdater?: Follow,
 ): Promise<number> => {
   const { clock, random, stdin, stdout, stderr, env, stopped } = context;
-  // `ask` is set only when the screen opens, because there is no terminal to prompt on before that.
+  // `read` is set only when the screen opens, because there is no terminal to prompt on before that.
   const passwordPrompt: PasswordPrompt = {};
   const recording = recordConsole(
     clock,
@@ -148,21 +148,21 @@ export const runConsole = async (
     source,
     runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
-    askPassword: async (prompt) => passwordPrompt.ask?.(prompt),
+    askPassword: async (prompt) => passwordPrompt.read?.(prompt),
   });
-  const endNotices = notifyOn(app, context);
+  const stopAlerts = notifyOn(app, context);
   try {
-    if (!stdin.isTTY || !stdout.isTTY) return await asStream(app, context, follow);
+    if (!stdin.isTTY || !stdout.isTTY) return await runAsStream(app, context, startUpdater);
     // Ink loads while ssh waits for the nodes.
     if (source === 'live') await Promise.all([promptForLogins(app, context), loadScreen()]);
     if (stopped.aborted) return exitCode.ok;
     if (config.ui.screenReader || canPlaceCursor(env.TERM)) {
-      return await onTerminal(app, config, context, follow, passwordPrompt);
+      return await runOnTerminal(app, config, context, startUpdater, passwordPrompt);
     }
     stderr.write(`plasmatop: ${noScreenText(env.TERM)}\n`);
-    return await asStream(app, context, follow);
+    return await runAsStream(app, context, startUpdater);
   } finally {
-    endNotices();
+    stopAlerts();
     for (const { plan, words } of await app.stop()) {
       stderr.write(`plasmatop: ${actionName(plan)}: ${words}\n`);
     }
@@ -196,11 +196,12 @@ const themeOf = ({ ui }: Config, { env, stdout }: CommandContext): ThemeOptions 
   }),
 });
 
-const onTerminal = async (
+/** Opens the screen, starts the app and the readers that only views need, and waits until the screen is closed. */
+const runOnTerminal = async (
   app: App,
   config: Config,
   context: CommandContext,
-  follow: Follow | undefined,
+  startUpdater: Follow | undefined,
   passwordPrompt: PasswordPrompt,
 ): Promise<number> => {
   const { clock, stdin, stdout, env, stopped, takeCrashes } = context;
@@ -209,25 +210,25 @@ const onTerminal = async (
   let close = (): void => {};
   // Crashes are caught from the first frame on: exiting at once would leave the shell with that frame and a terminal
   // without echo.
-  const crashed = (error: unknown): void => {
+  const onCrash = (error: unknown): void => {
     crash ??= error;
     close();
   };
-  takeCrashes(crashed);
-  const view = createScreenStore(app.store);
+  takeCrashes(onCrash);
+  const screenStore = createScreenStore(app.store);
   const screen = config.ui.screenReader
     ? (await import('./screen-reader.ts')).openScreenReader({
-        store: view,
+        store: screenStore,
         stdin,
         stdout,
         hasCodes: canPlaceCursor(env.TERM),
       })
-    : await openDrawnScreen(view, theme, context);
+    : await openDrawnScreen(screenStore, theme, context);
 
-  const lender = createForegroundRunner(screen, context);
-  passwordPrompt.ask = lender.askHidden;
+  const foregroundRunner = createForegroundRunner(screen, context);
+  passwordPrompt.read = foregroundRunner.askHidden;
   close = (): void => {
-    lender.close();
+    foregroundRunner.close();
     screen.close();
   };
   stopped.addEventListener('abort', close, { once: true });
@@ -241,8 +242,8 @@ const onTerminal = async (
   const unwatchedUnits = serveUnwatchedUnits(app, clock);
   const stopActivities = serveActivities(app);
   const stopVersions = serveVersions(app, clock);
-  const foregroundEffects = lendingEffects(app, view, screen, lender, context);
-  const terminal: EffectHandlers<TerminalEffectKind> = {
+  const foregroundEffects = lendingEffects(app, screenStore, screen, foregroundRunner, context);
+  const terminalEffects: EffectHandlers<TerminalEffectKind> = {
     quit: close,
     suspend: foregroundEffects.suspend,
     page: foregroundEffects.page,
@@ -250,12 +251,12 @@ const onTerminal = async (
     copy: ({ text }) => stdout.write(`\u001b]52;c;${Buffer.from(text).toString('base64')}\u0007`),
   };
   const handlers: EffectHandlers<ConsoleEffectKind> = {
-    ...terminal,
+    ...terminalEffects,
     ...foregroundEffects,
     'read-journals': journals.read,
     ...unwatchedUnits.handlers,
-    'watch-node': (effect) => following?.['watch-node']?.(effect),
-    travel: (effect) => (lookBack ?? following)?.travel?.(effect),
+    'watch-node': (effect) => updater?.['watch-node']?.(effect),
+    travel: (effect) => (historyBrowser ?? updater)?.travel?.(effect),
   };
   const stopHandling = app.store.onEffect((effect) => runEffect(handlers, effect));
   const firstView = context.flags.view;
@@ -267,16 +268,16 @@ const onTerminal = async (
   if (app.store.getState().mode.source === 'live') app.links?.connectAll(headStartMs(app.store.getState()));
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
-  const following = follow?.(app);
-  // A replay handles the `travel` effect itself.
-  const lookBack =
+  const updater = startUpdater?.(app);
+  // The `travel` effect jumps to a recorded moment. A replay handles it itself.
+  const historyBrowser =
     app.store.getState().mode.source === 'past'
       ? undefined
-      : lookBackOn(view, app, clock, journals, terminal);
-  await screen.closed.catch(crashed);
+      : lookBackOn(screenStore, app, clock, journals, terminalEffects);
+  await screen.closed.catch(onCrash);
   stopHandling();
-  following?.stop();
-  lookBack?.stop();
+  updater?.stop();
+  historyBrowser?.stop();
   journals.close();
   unitLists.close();
   unwatchedUnits.close();

@@ -15,11 +15,11 @@ export const earlierActs = async (
   untilMs: number,
 ): Promise<readonly Act[]> => {
   const { entries } = await readRecentAudit(file).catch(() => ({ entries: [] }));
-  const wanted = entries.filter(
+  const recentEntries = entries.filter(
     (entry) => isOfCluster(entry, inventory) && entry.atMs < untilMs && entry.atMs >= untilMs - RECENT_MS,
   );
   // The steps of a rollout are omitted, because the rollout itself is listed.
-  return actsOf(wanted, [], [])
+  return actsOf(recentEntries, [], [])
     .filter(({ partOf }) => partOf === undefined)
     .toReversed();
 };

@@ -24,21 +24,22 @@ export const followFleet =
   (load: LoadWith, { clock }: Pick<CommandContext, 'clock'>): Follow =>
   (app: App) => {
     const { store } = app;
-    const end = new AbortController();
-    let opened: ReadonlyMap<NodeName, NodeEntry> = new Map();
-    const loadWith = (found: string | undefined, nodes: Iterable<NodeEntry>): LoadedConfig =>
-      load(found, { topology: app.config().topology, nodes: [...nodes] });
-    const reload = (found?: string): LoadedConfig => loadWith(found, opened.values());
+    const stopController = new AbortController();
+    let watchedNodes: ReadonlyMap<NodeName, NodeEntry> = new Map();
+    const loadWith = (configFile: string | undefined, nodes: Iterable<NodeEntry>): LoadedConfig =>
+      load(configFile, { topology: app.config().topology, nodes: [...nodes] });
+    const reload = (configFile?: string): LoadedConfig => loadWith(configFile, watchedNodes.values());
+    /** Queries Prometheus once. Resolves with the pause before the next query, ms. */
     const refresh = async (): Promise<number> => {
       const { prometheus, topology, cluster } = app.config();
       if (prometheus === undefined) return MAX_INTERVAL_MS;
-      const begunMs = clock.monotonic();
+      const startedMs = clock.monotonic();
       // A changed configuration may name another Prometheus, so no client is kept.
       const client = createPrometheusClient(prometheus);
       const result = await client.look({ prometheus, topology, cluster });
       await client.close();
-      if (end.signal.aborted) return 0;
-      const { fleet: before } = store.getState();
+      if (stopController.signal.aborted) return 0;
+      const { fleet: lastReport } = store.getState();
       if (result.ok) {
         const { node, group } = prometheus;
         const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
@@ -48,52 +49,53 @@ export const followFleet =
       } else {
         // The last report stays on the screen, with its age.
         const { problem, remedy } = result;
-        store.dispatch({ kind: 'fleet', report: { ...before, trouble: { problem, remedy } } });
+        store.dispatch({ kind: 'fleet', report: { ...lastReport, trouble: { problem, remedy } } });
       }
       // A query that takes long is sent less often.
-      const tookMs = clock.monotonic() - begunMs;
+      const tookMs = clock.monotonic() - startedMs;
       const intervalMs = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, prometheus.scrapeMs / 2));
       return Math.max(intervalMs - tookMs, 2 * tookMs);
     };
     const refreshUntilStopped = async (): Promise<void> => {
-      while (!end.signal.aborted) {
+      while (!stopController.signal.aborted) {
         const pauseMs = await refresh();
-        await pause(pauseMs, end.signal);
+        await pause(pauseMs, stopController.signal);
       }
     };
     const notify = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'bad' });
-    const watch = async (node: NodeName): Promise<void> => {
+    /** Adds a node, and the nodes that are opened with it, to those that the console polls itself. */
+    const watchNode = async (node: NodeName): Promise<void> => {
       const { prometheus, topology, cluster, file } = app.config();
-      if (prometheus === undefined || opened.has(node)) return;
+      if (prometheus === undefined || watchedNodes.has(node)) return;
       const client = createPrometheusClient(prometheus);
-      const found = await openedNodes(node, { prometheus, topology, cluster }, client.ask);
+      const lookup = await openedNodes(node, { prometheus, topology, cluster }, client.ask);
       await client.close();
-      if (end.signal.aborted) return;
-      if (!found.ok) {
-        notify(`${found.problem}: ${found.remedy}`);
+      if (stopController.signal.aborted) return;
+      if (!lookup.ok) {
+        notify(`${lookup.problem}: ${lookup.remedy}`);
         return;
       }
-      const next = new Map(opened);
-      for (const [name, services] of found.nodes) next.set(name, { name, services: [...services] });
-      const loaded = loadWith(file, next.values());
+      const nextNodes = new Map(watchedNodes);
+      for (const [name, services] of lookup.nodes) nextNodes.set(name, { name, services: [...services] });
+      const loaded = loadWith(file, nextNodes.values());
       // A name that cannot be an address must not keep later changes of the file from being loaded.
       if (!loaded.ok && reload(file).ok) {
         notify(`${node} cannot be watched: ${loaded.problems[0]?.message}`);
         return;
       }
-      opened = next;
+      watchedNodes = nextNodes;
       const omittedText =
-        found.leftOut.length === 0 ? '' : `, without ${sentenceList(found.leftOut)}: too many members`;
+        lookup.leftOut.length === 0 ? '' : `, without ${sentenceList(lookup.leftOut)}: too many members`;
       app.reload(loaded, `${node} is watched directly now${omittedText}`);
     };
-    const files = followFiles(app, reload);
+    const fileWatcher = followFiles(app, reload);
     void refreshUntilStopped();
     return {
-      ...files,
-      'watch-node': ({ node }) => watch(node),
+      ...fileWatcher,
+      'watch-node': ({ node }) => watchNode(node),
       stop: () => {
-        end.abort();
-        files.stop();
+        stopController.abort();
+        fileWatcher.stop();
       },
     };
   };

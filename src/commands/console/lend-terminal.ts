@@ -14,20 +14,21 @@ import type { ForegroundRunner } from './run-in-foreground.ts';
 
 /**
  * Runs `work`, gives the keyboard back to the console, and shows the notice that `work` returns. `work` calls `onEnd`
- * when its program has ended, before the screen is redrawn. If it never does, the end counts as sudden.
+ * when its program has ended, before the screen is redrawn. If it never does, the end counts as sudden, which
+ * means that the operator may still be typing for that program.
  */
-const whileLent = async (
+const withTerminalHandedOver = async (
   store: StateStore,
   work: (onEnd: (end?: ChildEnd) => void) => Promise<Pick<Notice, 'text' | 'tone'> | undefined>,
 ): Promise<void> => {
-  let isBack = false;
+  let hasReturned = false;
   const notice = await work((end) => {
     // ssh exits with 255 when it fails itself.
     const isSudden = end !== undefined && (end.kind !== 'exited' || end.code === 255);
     store.dispatch({ kind: 'returned', isSudden });
-    isBack = true;
+    hasReturned = true;
   });
-  if (!isBack) store.dispatch({ kind: 'returned', isSudden: true });
+  if (!hasReturned) store.dispatch({ kind: 'returned', isSudden: true });
   if (notice !== undefined) store.dispatch({ kind: 'notice', text: notice.text, tone: notice.tone });
 };
 
@@ -36,11 +37,11 @@ export const lendingEffects = (
   app: App,
   screenStore: StateStore,
   screen: Screen,
-  lender: ForegroundRunner,
+  foregroundRunner: ForegroundRunner,
   { env, stderr, stopped }: CommandContext,
 ): EffectHandlers<'suspend' | 'page' | 'shell' | 'log-in'> => ({
   suspend: () =>
-    whileLent(screenStore, async (onEnd) => {
+    withTerminalHandedOver(screenStore, async (onEnd) => {
       // `suspend` rejects only when the screen is already closing, so no notice is needed.
       const wasStopped = await screen.suspend(onEnd).catch(() => true);
       return wasStopped
@@ -48,23 +49,34 @@ export const lendingEffects = (
         : { text: 'cannot suspend: no shell could resume the console', tone: 'refused' };
     }),
   page: (page) =>
-    whileLent(screenStore, async (after) => {
-      const problem = await showInPager(page, { lender, pager: env.PAGER, runtimeDir: tmpdir(), after });
+    withTerminalHandedOver(screenStore, async (onEnd) => {
+      const problem = await showInPager(page, {
+        lender: foregroundRunner,
+        pager: env.PAGER,
+        runtimeDir: tmpdir(),
+        after: onEnd,
+      });
       return problem === undefined ? undefined : { text: problem, tone: 'bad' };
     }),
   shell: ({ node, reason }) =>
-    whileLent(app.store, (after) =>
-      app.shells.open(node, (argv, says) => lender.run(argv, { says, after }), reason),
+    withTerminalHandedOver(app.store, (onEnd) =>
+      app.shells.open(
+        node,
+        (argv, introLine) => foregroundRunner.run(argv, { says: introLine, after: onEnd }),
+        reason,
+      ),
     ),
   // The prompt of ssh may time out while a code is being typed, so this end always counts as sudden.
   'log-in': () =>
-    whileLent(app.store, async () => {
+    withTerminalHandedOver(app.store, async () => {
       const { links } = app;
       const onLine = (line: string): void => void stderr.write(`plasmatop: ${line}\n`);
-      await lender.lend(async () => links?.logIn({ onLine, signal: stopped }));
-      const [refused] = [...(links?.states() ?? [])].flatMap(([node, link]) =>
+      await foregroundRunner.lend(async () => links?.logIn({ onLine, signal: stopped }));
+      const [refusalText] = [...(links?.states() ?? [])].flatMap(([node, link]) =>
         link.state === 'failed' && canLogInAgain(link) ? [`no login to ${node}: ${link.failure.detail}`] : [],
       );
-      return refused ? { text: refused, tone: 'bad' } : { text: 'no login is refused now', tone: 'good' };
+      return refusalText
+        ? { text: refusalText, tone: 'bad' }
+        : { text: 'no login is refused now', tone: 'good' };
     }),
 });

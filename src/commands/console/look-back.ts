@@ -1,6 +1,7 @@
 /**
- * Shows recorded moments in a live console. Polling, recording, alerts and running actions continue in the background,
- * because they use only the live store.
+ * Shows recorded moments in a live console. The `travel` effect requests a jump to such a moment, which is played into
+ * a second store that the screen then displays. Polling, recording, alerts and running actions continue in the
+ * background, because they use only the live store.
  */
 
 import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
@@ -18,115 +19,123 @@ import type { ScreenStore } from '../../state/screen-store.ts';
 import { type AppStore, createStoreFrom } from '../../state/store.ts';
 
 /** A notice appears if the search takes longer than this. Searching a day of many nodes takes seconds. */
-const SLOW_MS = 500;
+const SLOW_SEARCH_MS = 500;
 
 /** The modules take as long to load as the first jump itself, so they are preloaded this long after the start. */
-const LOAD_AFTER_MS = 5000;
-const load = () => Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
+const PRELOAD_AFTER_MS = 5000;
+const loadModules = () =>
+  Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
 
-/** Returns the `travel` handler for the live store. `terminal`: the only effects that a recorded moment may run. */
+/**
+ * Returns the `travel` handler for the live store. `terminalEffects`: the only effects that a recorded moment may run.
+ */
 export const lookBackOn = (
   screen: ScreenStore,
   { store, config }: Pick<App, 'store' | 'config'>,
   clock: Clock,
   journals: Pick<Journals, 'read'>,
-  terminal: Partial<EffectHandlers<TerminalEffectKind>>,
+  terminalEffects: Partial<EffectHandlers<TerminalEffectKind>>,
 ): EffectHandlers<'travel'> & { readonly stop: () => void } => {
-  const endings: Endings = new Map();
+  const recordingCache: Endings = new Map();
   /** Set while a recorded moment is shown or searched for. */
-  let leave: (() => void) | undefined;
-  let hasLookedBack = false;
+  let closeCurrentVisit: (() => void) | undefined;
+  let hasOpenedPast = false;
 
   /** Forwards the present status, notices and journals to the store of the past. */
-  const follow = (past: AppStore): (() => void) =>
+  const forwardLiveState = (pastStore: AppStore): (() => void) =>
     store.subscribe((state, before) => {
-      const { now } = past.getState();
-      const next = presentOf(state);
-      if (share(now, next) !== now) past.dispatch({ kind: 'loaded', data: { now: next } });
-      for (const { id } of now?.running ?? []) {
-        const ended = state.rollouts.find((one) => one.id === id && hasEnded(one));
-        const text = ended && `now: ${rolloutName(ended.plan)}: ${rolloutText(ended)}`;
-        if (text !== undefined) past.dispatch({ kind: 'notice', text, tone: 'info' });
+      const { now: forwardedStatus } = pastStore.getState();
+      const liveStatus = presentOf(state);
+      if (share(forwardedStatus, liveStatus) !== forwardedStatus)
+        pastStore.dispatch({ kind: 'loaded', data: { now: liveStatus } });
+      for (const { id } of forwardedStatus?.running ?? []) {
+        const endedRollout = state.rollouts.find((rollout) => rollout.id === id && hasEnded(rollout));
+        const text = endedRollout && `now: ${rolloutName(endedRollout.plan)}: ${rolloutText(endedRollout)}`;
+        if (text !== undefined) pastStore.dispatch({ kind: 'notice', text, tone: 'info' });
       }
-      past.dispatch({ kind: 'loaded', data: pick(state, 'journals', 'manualActs') });
+      pastStore.dispatch({ kind: 'loaded', data: pick(state, 'journals', 'manualActs') });
       const { notice } = state.ui;
-      const isBad = notice?.tone === 'bad' && notice !== before.ui.notice;
-      if (isBad) past.dispatch({ kind: 'notice', text: `now: ${notice.text}`, tone: 'bad' });
+      const isNewError = notice?.tone === 'bad' && notice !== before.ui.notice;
+      if (isNewError) pastStore.dispatch({ kind: 'notice', text: `now: ${notice.text}`, tone: 'bad' });
     });
 
-  const enter = async (to: Destination): Promise<void> => {
-    const past = createStoreFrom(pastOf(store.getState()));
-    const unfollow = follow(past);
-    let stop = (): void => {};
-    const end = (): void => {
-      stop();
-      unfollow();
-      if (leave === end) leave = undefined;
+  /** Searches the recording for the moment, and switches the screen to it if it is found. */
+  const visitPast = async (destination: Destination): Promise<void> => {
+    const pastStore = createStoreFrom(pastOf(store.getState()));
+    const stopForwarding = forwardLiveState(pastStore);
+    let stopPlayer = (): void => {};
+    const closeVisit = (): void => {
+      stopPlayer();
+      stopForwarding();
+      if (closeCurrentVisit === closeVisit) closeCurrentVisit = undefined;
     };
-    leave = end;
-    const [{ openRecording }, { createPlayer }] = await load();
+    closeCurrentVisit = closeVisit;
+    const [{ openRecording }, { createPlayer }] = await loadModules();
     const player = createPlayer({
-      store: past,
+      store: pastStore,
       clock,
       speed: 1,
-      open: () => openRecording([config().record.directory], { known: endings, nowMs: clock.now() }),
+      open: () => openRecording([config().record.directory], { known: recordingCache, nowMs: clock.now() }),
       toNow: () => {
         // The operator may have left during the search, and may be viewing another moment by now.
-        if (leave !== end) return;
+        if (closeCurrentVisit !== closeVisit) return;
         if (store.getState().held !== undefined) store.dispatch({ kind: 'command', command: 'pause' });
-        store.dispatch({ kind: 'look-as', ui: past.getState().ui });
+        // The live screen continues with the view that was open in the past.
+        store.dispatch({ kind: 'look-as', ui: pastStore.getState().ui });
         screen.show(undefined);
-        end();
+        closeVisit();
       },
     });
     // The store of the past gets no handlers that can change a node.
-    const unlisten = past.onEffect((effect) => runEffect({ ...terminal, travel: player.onTravel }, effect));
-    stop = () => {
-      unlisten();
+    const stopHandlingEffects = pastStore.onEffect((effect) =>
+      runEffect({ ...terminalEffects, travel: player.onTravel }, effect),
+    );
+    stopPlayer = () => {
+      stopHandlingEffects();
       player.stop();
     };
-    const slow = setTimeout(() => {
+    const slowNoticeTimer = setTimeout(() => {
       store.dispatch({ kind: 'notice', text: 'searching the recording', tone: 'info' });
-    }, SLOW_MS);
-    const isFound = (await player.travel(to)) === 'there';
-    clearTimeout(slow);
+    }, SLOW_SEARCH_MS);
+    const isFound = (await player.travel(destination)) === 'there';
+    clearTimeout(slowNoticeTimer);
     // Reading the journals of many nodes is slow too, so it starts only after the moment was found.
     void journals.read();
     const { ui, logs } = store.getState();
     // A dialog, the palette or a log that was opened meanwhile is not replaced by the past.
     const isBusy = ui.dialog !== undefined || ui.palette !== undefined || ui.away || logs !== undefined;
     if (isFound && !isBusy) {
-      hasLookedBack = true;
+      hasOpenedPast = true;
       store.dispatch({ kind: 'loaded', data: { earlier: undefined } });
-      past.dispatch({ kind: 'look-as', ui });
-      screen.show(past);
+      pastStore.dispatch({ kind: 'look-as', ui });
+      screen.show(pastStore);
       return;
     }
-    end();
-    const { notice } = past.getState().ui;
+    closeVisit();
+    const { notice } = pastStore.getState().ui;
     if (!isFound && notice !== undefined) store.dispatch({ kind: 'notice', ...notice });
   };
 
   /** Loads the last incident and the actions from before the console was opened. */
-  const reportEarlier = async (): Promise<void> => {
-    const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./earlier.ts'), load()]);
+  const loadRecentHistory = async (): Promise<void> => {
+    const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./earlier.ts'), loadModules()]);
     const { inventory, facts } = store.getState();
     const { audit, record } = config();
-    const acts = await earlierActs(audit.file, inventory, facts.startedAtMs);
-    if (acts.length > 0) store.dispatch({ kind: 'loaded', data: { earlierActs: acts } });
-    const trouble = await earlierTrouble(record.directory, endings, clock.now());
-    if (trouble !== undefined && !hasLookedBack)
-      store.dispatch({ kind: 'loaded', data: { earlier: trouble } });
+    const actions = await earlierActs(audit.file, inventory, facts.startedAtMs);
+    if (actions.length > 0) store.dispatch({ kind: 'loaded', data: { earlierActs: actions } });
+    const incident = await earlierTrouble(record.directory, recordingCache, clock.now());
+    if (incident !== undefined && !hasOpenedPast)
+      store.dispatch({ kind: 'loaded', data: { earlier: incident } });
   };
 
-  const early = setTimeout(() => void reportEarlier().catch(() => {}), LOAD_AFTER_MS).unref();
+  const preloadTimer = setTimeout(() => void loadRecentHistory().catch(() => {}), PRELOAD_AFTER_MS).unref();
   return {
     travel: ({ to }) => {
-      if (leave === undefined) void enter(to);
+      if (closeCurrentVisit === undefined) void visitPast(to);
     },
     stop: () => {
-      clearTimeout(early);
-      leave?.();
+      clearTimeout(preloadTimer);
+      closeCurrentVisit?.();
     },
   };
 };

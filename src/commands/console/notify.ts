@@ -6,7 +6,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { CommandContext } from '../command.ts';
 import { type Alert, NO_ALERTS, nextAlert } from './alerts.ts';
 
-const COMMAND_MS = 10_000;
+const COMMAND_TIMEOUT_MS = 10_000;
 const REASON_CHARS = 100;
 
 /** tmux passes on only what is wrapped for it, and only with `allow-passthrough`. */
@@ -28,25 +28,25 @@ const runCommand = async (
   cwd: string,
 ): Promise<string | undefined> => {
   const { execa } = await import('execa');
-  const ended = await execa(file, args, {
+  const result = await execa(file, args, {
     cwd,
     env: variables,
     stdin: 'ignore',
     stdout: 'ignore',
-    timeout: COMMAND_MS,
+    timeout: COMMAND_TIMEOUT_MS,
     reject: false,
   });
-  return ended.failed ? sanitiseLine(ended.stderr || (ended.shortMessage ?? ''), REASON_CHARS) : undefined;
+  return result.failed ? sanitiseLine(result.stderr || (result.shortMessage ?? ''), REASON_CHARS) : undefined;
 };
 
 /** Sends alerts as the cluster changes. Returns a function that unsubscribes. */
 export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: CommandContext): (() => void) => {
-  let alerts = NO_ALERTS;
+  let alertState = NO_ALERTS;
   return store.subscribe(({ cluster, inventory }, before) => {
     if (cluster === before.cluster) return;
-    const next = nextAlert(alerts, cluster);
-    alerts = next.state;
-    const { alert } = next;
+    const decision = nextAlert(alertState, cluster);
+    alertState = decision.state;
+    const { alert } = decision;
     if (alert === undefined) return;
     const { notify, file: configFile = '/' } = config();
     if (notify.terminal && stdout.isTTY && canPlaceCursor(env.TERM))
@@ -61,9 +61,9 @@ export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: Comma
       PLASMATOP_CAUSE: alert.cause,
     };
     // The command runs in the folder of the configuration. In the current one, a relative path could name any file.
-    void runCommand(file, args, variables, dirname(configFile)).then((why) => {
-      if (why === undefined || stopped.aborted) return;
-      store.dispatch({ kind: 'notice', text: `notify.command failed: ${why}`, tone: 'bad' });
+    void runCommand(file, args, variables, dirname(configFile)).then((failure) => {
+      if (failure === undefined || stopped.aborted) return;
+      store.dispatch({ kind: 'notice', text: `notify.command failed: ${failure}`, tone: 'bad' });
     });
   });
 };

@@ -11,9 +11,9 @@ const PREFIX = 'plasmatop-page';
 /** Characters that make a command line need a shell; git uses the same rule. */
 const NEEDS_SHELL = /[|&;<>()$`\\"' \t\n*?[#~=%]/u;
 
-/** The command that shows `file` in the pager `wanted`, or in less if none is set. */
-export const pagerArgs = (wanted: string | undefined, file: string): Words => {
-  const pager = wanted?.trim() || 'less';
+/** The command that shows `file` in the pager `configuredPager`, or in less if none is set. */
+export const pagerArgs = (configuredPager: string | undefined, file: string): Words => {
+  const pager = configuredPager?.trim() || 'less';
   // The file is passed as an argument, so that the shell parses only what the operator wrote.
   return NEEDS_SHELL.test(pager) ? ['sh', '-c', `${pager} "$@"`, pager, file] : [pager, file];
 };
@@ -30,7 +30,7 @@ export type PagerOptions = {
   readonly pager: string | undefined;
   /** The directory in which the private directory is created. */
   readonly runtimeDir: string;
-  readonly after: (ended: ChildEnd) => void;
+  readonly after: (exit: ChildEnd) => void;
 };
 
 /**
@@ -47,8 +47,8 @@ export const showInPager = async (
   };
   try {
     // A console that was killed leaves its directory behind.
-    for (const abandoned of await abandonedDirectories(runtimeDir, PREFIX))
-      await rm(abandoned, { recursive: true, force: true });
+    for (const staleDirectory of await abandonedDirectories(runtimeDir, PREFIX))
+      await rm(staleDirectory, { recursive: true, force: true });
     directory = makeProcessDirectory(runtimeDir, PREFIX);
     const file = join(directory, fileName(title));
     await writeFile(file, text, { mode: 0o600, flag: 'wx' });
@@ -56,9 +56,9 @@ export const showInPager = async (
     const env = { LESSSECURE: '1' };
     const end = await lender.run(pagerArgs(pager, file), {
       env,
-      after: async (ended) => {
+      after: async (exit) => {
         await remove();
-        after(ended);
+        after(exit);
       },
     });
     return problemOf(end);

@@ -15,7 +15,7 @@ export type ForegroundRun = {
   readonly says?: string;
   readonly env?: CommandContext['env'];
   /** Called when the program has ended, before the screen is back. */
-  readonly after?: (ended: ChildEnd) => Promise<void> | void;
+  readonly after?: (exit: ChildEnd) => Promise<void> | void;
 };
 
 export type ForegroundRunner = ReturnType<typeof createForegroundRunner>;
@@ -25,21 +25,21 @@ export const createForegroundRunner = (
   { stdout, env: baseEnv, takeInterrupts }: Pick<CommandContext, 'stdout' | 'env' | 'takeInterrupts'>,
 ) => {
   let child: ChildProcess | undefined;
-  let closing = false;
+  let isClosing = false;
 
   /** Ends the running program, and lets no other start. */
   const close = (): void => {
-    closing = true;
-    const ending = child;
-    if (ending === undefined) return;
-    ending.kill('SIGTERM');
-    const timer = setTimeout(() => ending.kill('SIGKILL'), KILL_AFTER_MS);
-    ending.once('exit', () => clearTimeout(timer));
+    isClosing = true;
+    const runningChild = child;
+    if (runningChild === undefined) return;
+    runningChild.kill('SIGTERM');
+    const timer = setTimeout(() => runningChild.kill('SIGKILL'), KILL_AFTER_MS);
+    runningChild.once('exit', () => clearTimeout(timer));
   };
 
   const runToEnd = ([file, ...args]: Words, env: CommandContext['env']): Promise<ChildEnd> =>
     new Promise((resolve) => {
-      if (closing) return resolve(CLOSING);
+      if (isClosing) return resolve(CLOSING);
       child = spawn(file, args, { stdio: 'inherit', env });
       child.once('error', (error: NodeJS.ErrnoException) =>
         resolve({
@@ -53,8 +53,8 @@ export const createForegroundRunner = (
     });
 
   /** Hands the terminal to `work`. Resolves with undefined if the console is closing or `work` fails. Never rejects. */
-  const lend = async <Result>(work: () => Promise<Result>): Promise<Result | undefined> => {
-    if (closing) return undefined;
+  const withTerminal = async <Result>(work: () => Promise<Result>): Promise<Result | undefined> => {
+    if (isClosing) return undefined;
     // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
     takeInterrupts(() => {});
     try {
@@ -74,25 +74,25 @@ export const createForegroundRunner = (
 
   return {
     close,
-    lend,
+    lend: withTerminal,
     /** Prompts for a line without echo; undefined if the operator cancelled. Never rejects. */
     askHidden: (prompt: string) =>
-      lend(async () => {
+      withTerminal(async () => {
         const onChild = (reader: ChildProcess): void => {
           child = reader;
         };
-        const typed = await readHidden(prompt, 1, onChild);
+        const input = await readHidden(prompt, 1, onChild);
         child = undefined;
-        return typed;
+        return input;
       }),
     /** Runs a program until it ends. Never rejects. */
     run: async (args: Words, { says, env = {}, after }: ForegroundRun = {}): Promise<ChildEnd> =>
-      (await lend(async () => {
+      (await withTerminal(async () => {
         if (says !== undefined) stdout.write(`${says}\n`);
-        const ended = await runToEnd(args, { ...baseEnv, ...env });
+        const exit = await runToEnd(args, { ...baseEnv, ...env });
         child = undefined;
-        await after?.(ended);
-        return ended;
+        await after?.(exit);
+        return exit;
       })) ?? CLOSING,
   };
 };

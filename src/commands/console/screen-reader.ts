@@ -14,24 +14,26 @@ type ScreenReaderOptions = Pick<ScreenOptions, 'store' | 'stdin' | 'stdout'> & {
 /** Rows that PgUp and PgDn move by. */
 const PAGE_ROWS = 12;
 
+const SOURCE_TEXTS = { live: '', demo: ' Demo.', past: ' A recording of the past.' };
+
 /** Reads out the current state, then each change, until closed. */
 export const openScreenReader = ({ store, stdin, stdout, hasCodes }: ScreenReaderOptions): Screen => {
   const { promise: ended, resolve: finish } = Promise.withResolvers<void>();
-  let isAway = false;
-  const say = (lines: readonly string[]): void => {
-    if (lines.length > 0 && !isAway) stdout.write(`${lines.join('\n')}\n`);
+  let isSuspended = false;
+  const writeLines = (lines: readonly string[]): void => {
+    if (lines.length > 0 && !isSuspended) stdout.write(`${lines.join('\n')}\n`);
   };
   // There is no frame to wait for: a change of the store is written at once.
   const keyboard = createKeyboard({ store, stdin, stdout, hasCodes, drawn: async () => {} });
   store.dispatch({ kind: 'resized', bodyRows: PAGE_ROWS });
   const { cluster, mode } = store.getState();
-  const modes = `${mode.readOnly ? ' Read-only.' : ''}${mode.source === 'demo' ? ' Demo.' : mode.source === 'past' ? ' A recording of the past.' : ''}`;
-  say([
+  const modes = `${mode.readOnly ? ' Read-only.' : ''}${SOURCE_TEXTS[mode.source]}`;
+  writeLines([
     `plasmatop, ${store.getState().inventory.cluster}.${modes} Changes are read out as they happen.`,
     ...(cluster.dataAgeMs === undefined ? sayHeadline(store.getState()) : sayView(store.getState())),
     'Keys: ? for help, : to find anything by name, enter to open, q to quit.',
   ]);
-  const unsubscribe = store.subscribe((after, before) => say(announce(before, after)));
+  const unsubscribe = store.subscribe((after, before) => writeLines(announce(before, after)));
   keyboard.take();
   const terminalControl = createTerminalControl({
     stopReading: () => releaseStdin(stdin),
@@ -39,19 +41,19 @@ export const openScreenReader = ({ store, stdin, stdout, hasCodes }: ScreenReade
       if (await drainStdin(stdin)) store.dispatch({ kind: 'returned', isSudden: true });
     },
   });
-  const leave = terminalControl.begin(async () => {
+  const removeSignalHandlers = terminalControl.begin(async () => {
     keyboard.release();
-    isAway = true;
+    isSuspended = true;
     return {
       resume: async () => {
-        isAway = false;
+        isSuspended = false;
         keyboard.take();
-        say(sayView(store.getState()));
+        writeLines(sayView(store.getState()));
       },
     };
   });
   const closed = ended.then(() => {
-    leave();
+    removeSignalHandlers();
     unsubscribe();
     keyboard.release();
   });

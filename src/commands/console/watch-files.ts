@@ -2,7 +2,8 @@
 
 import { lstatSync, statSync } from 'node:fs';
 import type { App } from '../../app/app.ts';
-import type { LoadedConfig, LoadOptions } from '../../config/load.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { LoadOptions } from '../../config/load-inputs.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
@@ -13,8 +14,8 @@ import type { Reloaded } from '../../state/state.ts';
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;
 
-/** Loads the configuration from the file `found`. `discovered` supplies the services if the file describes none. */
-export type LoadWith = (found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
+/** Loads the configuration from the file `configFile`. `discovered` supplies the services if the file describes none. */
+export type LoadWith = (configFile?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
 /** The running source of a console's cluster, with handlers for the effects that this kind of source can answer. */
 export type Following = Partial<EffectHandlers<'watch-node' | 'travel'>> & {
@@ -32,7 +33,7 @@ const mayHaveChangedSinceStart = (file: string): boolean => {
   return !changedMs.ok || changedMs.value >= performance.timeOrigin - TIME_PRECISION_MS;
 };
 
-export const followFiles = (app: App, load: (found?: string) => LoadedConfig): Following => {
+export const followFiles = (app: App, load: (configFile?: string) => LoadedConfig): Following => {
   const reread = (): Reloaded => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password. A large inventory is slow to read a second time.
   const isLarge = app.config().inventory.nodes.length > SMALL_CLUSTER;

@@ -17,7 +17,7 @@ export const command = defineCommand({
     ['plasmatop | tee changes.log', 'without a terminal: one line per change'],
   ],
   run: async (context) => {
-    const load: LoadWith = (found, discovered) => tryConfig(context, found, discovered);
+    const load: LoadWith = (configFile, discovered) => tryConfig(context, configFile, discovered);
     const loaded = load();
     if (!loaded.ok) throw wrongConfig(loaded.problems);
     const { config } = loaded;

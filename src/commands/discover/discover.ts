@@ -7,7 +7,8 @@ import { CONFIG_FILE } from '../../config/paths.ts';
 import type { NodeEntry } from '../../config/schema.ts';
 import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
-import { configurationText, gapsIn, topologyText } from '../../discovery/write-files.ts';
+import { type DiscoveryResult, gapsIn } from '../../discovery/discovery-result.ts';
+import { configurationText, topologyText } from '../../discovery/write-files.ts';
 import { gapSentence } from '../../model/blind-spot.ts';
 import { UNNAMED } from '../../model/inventory.ts';
 import { shellQuote, withClusterFlags } from '../../model/text/shell-quote.ts';
@@ -20,6 +21,7 @@ import { findAll } from './find-services.ts';
 import { checkPlace, saveFile } from './save.ts';
 
 const TOPOLOGY_FILE = 'topology.yaml';
+const DOCTOR_ADVICE = 'for the reason, run: plasmatop doctor';
 
 const flags = {
   ...nodes,
@@ -40,16 +42,54 @@ const keptSettings = (file: string): string =>
     .join('');
 
 /** Returns the configured settings of each node, and the user of `ops@node01`. */
-const ownSettings = ({ inventory, writtenNodes }: Config): readonly NodeEntry[] =>
+const nodeSettings = ({ inventory, writtenNodes }: Config): readonly NodeEntry[] =>
   inventory.nodes.map(({ name, address, ssh = address }) => ({
     ...(writtenNodes?.find((entry) => entry.name === name) ?? { name }),
     ...(ssh !== address && { ssh }),
   }));
 
-const discover = async (context: CommandContext<typeof flags>): Promise<number> => {
-  const { stdout, stderr, cwd, stopped } = context;
-  const { out = '.', force = false, diff, cluster = UNNAMED } = context.flags;
+type Context = CommandContext<typeof flags>;
+
+/** Prints what discovery could not read. */
+const warnOfGaps = (discovery: DiscoveryResult, config: Config, { stderr }: Context): void => {
+  for (const gap of gapsIn(discovery)) stderr.write(`plasmatop: ${gapSentence(gap)}\n`);
+  for (const { name } of config.inventory.nodes) {
+    if (discovery.nodes.some(({ node }) => node === name)) continue;
+    const problem = `${name} could not be read, so the file lists no services for it`;
+    stderr.write(`plasmatop: ${problem}; ${withClusterFlags(DOCTOR_ADVICE, config.clusterFlags)}\n`);
+  }
+};
+
+/** Saves the topology and the configuration or, with `--out -`, prints them. */
+const writeFiles = (discovery: DiscoveryResult, config: Config, context: Context): void => {
+  const { stdout, cwd } = context;
+  const { out = '.', force = false, cluster = UNNAMED } = context.flags;
   const configPath = resolve(cwd, out, CONFIG_FILE);
+  const currentConfigPath = config.file === undefined ? undefined : resolve(cwd, config.file);
+  const keptLines = currentConfigPath === configPath ? keptSettings(currentConfigPath) : '';
+  const files = {
+    [TOPOLOGY_FILE]: topologyText(discovery, cluster),
+    [CONFIG_FILE]: `${configurationText(discovery, TOPOLOGY_FILE, nodeSettings(config))}${keptLines}`,
+  };
+  if (out === '-') {
+    stdout.write(Object.values(files).join('---\n'));
+    return;
+  }
+  for (const [name, text] of Object.entries(files)) {
+    for (const line of saveFile(resolve(cwd, out, name), text, force)) stdout.write(`${line}\n`);
+  }
+  trustWritten(configPath, context);
+  const nextStep =
+    currentConfigPath === undefined || currentConfigPath === configPath
+      ? `run: plasmatop --config ${shellQuote(configPath)}`
+      : // The new file has no other settings, such as those of ssh and TLS.
+        `copy the topology and the nodes of the new plasmatop.yaml into ${config.file}`;
+  stdout.write(`next: review and correct the files, then ${nextStep}\n`);
+};
+
+const discover = async (context: Context): Promise<number> => {
+  const { stdout, cwd, stopped } = context;
+  const { out = '.', force = false, diff } = context.flags;
   // The destination is checked first, so that half a minute of discovery is not wasted.
   if (!diff && out !== '-')
     for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkPlace(resolve(cwd, out, name), force);
@@ -59,41 +99,17 @@ const discover = async (context: CommandContext<typeof flags>): Promise<number> 
     throw refusal('no configuration names the nodes', remedy, exitCode.config);
   }
   const config = readConfig({ ...context, takesFleet: true });
-  const found = await findAll(config, context);
+  const discovery = await findAll(config, context);
   if (stopped.aborted) return exitCode.ok;
-  const advice = 'for the reason, run: plasmatop doctor';
-  if (found === undefined) throw refusal('no node could be read over ssh', advice, exitCode.unavailable);
-  for (const gap of gapsIn(found)) stderr.write(`plasmatop: ${gapSentence(gap)}\n`);
-  for (const { name } of config.inventory.nodes) {
-    if (found.nodes.some(({ node }) => node === name)) continue;
-    const problem = `${name} could not be read, so the file lists no services for it`;
-    stderr.write(`plasmatop: ${problem}; ${withClusterFlags(advice, config.clusterFlags)}\n`);
-  }
+  if (discovery === undefined)
+    throw refusal('no node could be read over ssh', DOCTOR_ADVICE, exitCode.unavailable);
+  warnOfGaps(discovery, config, context);
   if (diff) {
-    const lines = differences(config, found);
+    const lines = differences(config, discovery);
     stdout.write(lines.length === 0 ? 'no differences\n' : `${lines.join('\n')}\n`);
     return lines.length === 0 ? exitCode.ok : exitCode.degraded;
   }
-  const former = config.file === undefined ? undefined : resolve(cwd, config.file);
-  const kept = former === configPath ? keptSettings(former) : '';
-  const files = {
-    [TOPOLOGY_FILE]: topologyText(found, cluster),
-    [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE, ownSettings(config))}${kept}`,
-  };
-  if (out === '-') {
-    stdout.write(Object.values(files).join('---\n'));
-    return exitCode.ok;
-  }
-  for (const [name, text] of Object.entries(files)) {
-    for (const line of saveFile(resolve(cwd, out, name), text, force)) stdout.write(`${line}\n`);
-  }
-  trustWritten(configPath, context);
-  const nextStep =
-    former === undefined || former === configPath
-      ? `run: plasmatop --config ${shellQuote(configPath)}`
-      : // The new file has no other settings, such as those of ssh and TLS.
-        `copy the topology and the nodes of the new plasmatop.yaml into ${config.file}`;
-  stdout.write(`next: review and correct the files, then ${nextStep}\n`);
+  writeFiles(discovery, config, context);
   return exitCode.ok;
 };
 

@@ -1,4 +1,7 @@
-/** Reads the services of nodes that no file describes, for the console and for single commands. */
+/**
+ * Discovers the services of nodes that no topology file describes, for the console and for single commands. If the
+ * nodes turn out to run PlasmaCloud, the built-in topology of that platform is used instead.
+ */
 
 import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,10 +13,11 @@ import { readServiceHistory } from '../../config/service-history.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../discovery/describe.ts';
-import { type DiscoverOptions, discover, hasUnits } from '../../discovery/discover.ts';
+import { discover, hasUnits } from '../../discovery/discover.ts';
+import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
+import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
 import { remember } from '../../discovery/memory-file.ts';
 import { skipRejected } from '../../discovery/rejections.ts';
-import type { DiscoveryResult } from '../../discovery/write-files.ts';
 import { pause } from '../../lib/pause.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -30,7 +34,7 @@ import { openLinks, untilState } from '../live.ts';
 
 /** The time between two searches that found nothing. */
 export const RETRY_MS = 5000;
-const SNAPSHOTS_MS = 500;
+const SNAPSHOT_WAIT_MS = 500;
 /** How often an open console looks for new services. A service is added once it has been seen twice in a row. */
 const WATCH_MS = 10_000;
 
@@ -40,8 +44,8 @@ const WATCH_MS = 10_000;
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
-/** The configuration and the links are read on each use, because they may change while a console is open. */
-type Cluster = {
+/** The configuration and the connections are read on each use, because they may change while a console is open. */
+type ClusterAccess = {
   readonly config: () => Config;
   readonly links: Links | undefined;
   readonly knownRoutes?: KnownRoutes;
@@ -49,7 +53,7 @@ type Cluster = {
 
 /** Yields the result so far whenever it changes. Yields nothing if no node can be reached. */
 async function* findServices(
-  cluster: Cluster,
+  cluster: ClusterAccess,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isQuietFor'>,
   { clock, random, stopped, ...environment }: CommandContext,
 ): AsyncGenerator<DiscoveryResult> {
@@ -57,30 +61,34 @@ async function* findServices(
   const link = (node: NodeName) => cluster.links?.link(node);
   /** The settings on which the results of the prober depend. */
   const settings = () => pick(cluster.config(), 'tls', 'credentials');
-  const open = (used = settings()) => {
+  const openProber = (proberSettings = settings()) => {
     const { timeoutMs } = cluster.config().poll;
-    return { used, prober: createProber({ ...used, timeoutMs, clock, random, link, knownRoutes }) };
+    return {
+      proberSettings,
+      prober: createProber({ ...proberSettings, timeoutMs, clock, random, link, knownRoutes }),
+    };
   };
-  let latest = open();
+  let latest = openProber();
   const probers = [latest.prober];
   const close = async (): Promise<void> => {
-    await Promise.all(probers.map((one) => one.close()));
+    await Promise.all(probers.map((prober) => prober.close()));
   };
   const probe: Prober['probe'] = (target, signal) => {
-    if (!isDeepStrictEqual(latest.used, settings())) {
-      latest = open();
+    if (!isDeepStrictEqual(latest.proberSettings, settings())) {
+      latest = openProber();
       probers.push(latest.prober);
     }
     return latest.prober.probe(target, signal);
   };
-  const file = `${statePath(environment, 'clusters')}/${cluster.config().inventory.id}.rejected`;
+  // This file lists the requests that services have rejected, so that later runs do not repeat them.
+  const rejectedRequestsFile = `${statePath(environment, 'clusters')}/${cluster.config().inventory.id}.rejected`;
   // An operator who runs `discover` may have changed a service, so that command sends every request again.
-  if (options.rounds === ROUNDS.files) tryRead(() => rmSync(file));
+  if (options.rounds === ROUNDS.files) tryRead(() => rmSync(rejectedRequestsFile));
   try {
     yield* discover({
       nodes: () => cluster.config().inventory.nodes.map((node) => pick(node, 'name', 'address', 'via')),
       link,
-      prober: { probe: skipRejected(probe, file, clock.now, settings), close },
+      prober: { probe: skipRejected(probe, rejectedRequestsFile, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
       settings,
       signal: stopped,
@@ -92,43 +100,47 @@ async function* findServices(
 }
 
 /** Adds the services and dependencies that earlier runs saw, and saves the result for later runs. */
-const withRemembered = (found: DiscoveryResult, config: Config, context: CommandContext): DiscoveryResult => {
+const mergeWithEarlierRuns = (
+  result: DiscoveryResult,
+  config: Config,
+  context: CommandContext,
+): DiscoveryResult => {
   keepIdentity(config);
   const runs = new Map(readServiceHistory(config).map(({ name, lastRuns }) => [name, lastRuns]));
-  const ignored = unitSet(config.ignoredUnits);
+  const ignoredUnits = unitSet(config.ignoredUnits);
   const wasRunning: DiscoveryResult['wasRunning'] = ({ name, unit }, node) =>
-    !ignored.has(unit) && runs.get(name)?.some((run) => run.node === node) === true;
-  return remember({ ...found, wasRunning }, context, context.clock.now(), config.inventory.id);
+    !ignoredUnits.has(unit) && runs.get(name)?.some((run) => run.node === node) === true;
+  return remember({ ...result, wasRunning }, context, context.clock.now(), config.inventory.id);
 };
 
-/** Resolves with the result of the last round; undefined when no node could be asked. */
+/** Resolves with the result of the last round; undefined when no node could be reached. */
 export const findAll = async (
   config: Config,
   context: CommandContext,
 ): Promise<DiscoveryResult | undefined> => {
   const links = openLinks(config, context);
-  let last: DiscoveryResult | undefined;
-  let count = 0;
+  let lastResult: DiscoveryResult | undefined;
+  let resultCount = 0;
   const cluster = { config: () => config, links };
   try {
-    for await (const found of findServices(cluster, { rounds: ROUNDS.files }, context)) {
+    for await (const result of findServices(cluster, { rounds: ROUNDS.files }, context)) {
       // The first result has only one node and no services, so the progress line waits for the second.
-      if (count === 1)
+      if (resultCount === 1)
         context.stderr.write(
-          `plasmatop: ${plural(found.draft.services.length, 'service')} on ${plural(found.nodes.length, 'node')}; detecting their dependencies, which takes half a minute …\n`,
+          `plasmatop: ${plural(result.draft.services.length, 'service')} on ${plural(result.nodes.length, 'node')}; detecting their dependencies, which takes half a minute …\n`,
         );
-      last = found;
-      count += 1;
+      lastResult = result;
+      resultCount += 1;
     }
   } finally {
     await links?.close();
   }
-  return last;
+  return lastResult;
 };
 
 /** Returns true if the nodes run PlasmaCloud. `isComplete`: the other nodes have had time to answer, too. */
-const isBuiltin = (found: DiscoveryResult, isComplete = true): boolean =>
-  hasUnits(found, new Set(builtinTopology().services.map(({ unit }) => unit)), isComplete);
+const runsPlasmaCloud = (result: DiscoveryResult, isComplete = true): boolean =>
+  hasUnits(result, new Set(builtinTopology().services.map(({ unit }) => unit)), isComplete);
 
 /**
  * Discovers the services for a one-off command. The first complete result is offered to `isEnough`, which can end the
@@ -138,62 +150,62 @@ export const search = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-  isEnough?: (found: Discovered) => Promise<boolean>,
+  isEnough?: (result: Discovered) => Promise<boolean>,
 ): Promise<Discovered | undefined> => {
-  let last: DiscoveryResult | undefined;
+  let lastResult: DiscoveryResult | undefined;
   let tryEarlyEnd = isEnough;
   const cluster = { config: () => config, links };
-  for await (const found of findServices(cluster, { rounds: ROUNDS.command }, context)) {
-    if (isBuiltin(found, last !== undefined)) return undefined;
-    last = found;
-    const isUnread = found.silent.length > 0 || found.nodes.some(({ hidesSockets }) => hidesSockets);
-    if (isUnread || found.draft.services.length === 0 || isAsking(found)) continue;
-    if (await tryEarlyEnd?.(describe(withRemembered(found, config, context)))) break;
+  for await (const result of findServices(cluster, { rounds: ROUNDS.command }, context)) {
+    if (runsPlasmaCloud(result, lastResult !== undefined)) return undefined;
+    lastResult = result;
+    const isIncomplete = result.silent.length > 0 || result.nodes.some(({ hidesSockets }) => hidesSockets);
+    if (isIncomplete || result.draft.services.length === 0 || isAsking(result)) continue;
+    if (await tryEarlyEnd?.(describe(mergeWithEarlierRuns(result, config, context)))) break;
     tryEarlyEnd = undefined;
   }
-  return last === undefined ? NOTHING_YET : describe(withRemembered(last, config, context));
+  return lastResult === undefined ? NOTHING_YET : describe(mergeWithEarlierRuns(lastResult, config, context));
 };
 
 /** For a console that has opened with `NOTHING_YET`: shows the services as they are found. */
 export const showAsFound = (load: LoadWith, context: CommandContext): Follow => {
   let discovered: Discovered | undefined = NOTHING_YET;
-  const reload = (found?: string): LoadedConfig => load(found, discovered);
-  const show = (app: App, found: DiscoveryResult): void => {
+  const reload = (configFile?: string): LoadedConfig => load(configFile, discovered);
+  const show = (app: App, result: DiscoveryResult): void => {
     try {
-      discovered = describe(found);
-      app.reload(reload(), `${plural(found.draft.services.length, 'service')} found`);
+      discovered = describe(result);
+      app.reload(reload(), `${plural(result.draft.services.length, 'service')} found`);
     } catch (error) {
       // The services that were found before stay on the screen.
       const text = error instanceof Error ? error.message.split('\n').slice(0, 2).join(' ') : String(error);
       app.store.dispatch({ kind: 'notice', text, tone: 'bad' });
     }
   };
-  const end = new AbortController();
-  const stopped = end.signal;
+  const stopController = new AbortController();
+  const stopped = stopController.signal;
 
-  /** Returns false when no node could be asked. */
-  const watch = async (app: App): Promise<boolean> => {
+  /** Returns false when no node could be reached. */
+  const discoverContinuously = async (app: App): Promise<boolean> => {
     const isQuietFor = (node: NodeName, ms: number) =>
       hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);
-    const rest = findServices(
+    const results = findServices(
       app,
       { rounds: ROUNDS.console, watchMs: WATCH_MS, isQuietFor },
       { ...context, stopped },
     );
-    const { done, value } = await rest.next();
+    const { done, value: firstResult } = await results.next();
     if (done) return false;
     // The first result has only one node, so it is used only to recognise PlasmaCloud and is not shown.
-    let isPlasmaCloud = isBuiltin(value, false);
-    if (isPlasmaCloud) await rest.return(undefined);
-    for await (const found of rest) {
-      isPlasmaCloud = isBuiltin(found);
+    let isPlasmaCloud = runsPlasmaCloud(firstResult, false);
+    if (isPlasmaCloud) await results.return(undefined);
+    for await (const result of results) {
+      isPlasmaCloud = runsPlasmaCloud(result);
       if (isPlasmaCloud || stopped.aborted) break;
-      show(app, withRemembered(found, app.config(), context));
+      show(app, mergeWithEarlierRuns(result, app.config(), context));
       // The systemd snapshots of these services come first, because probing the ports keeps this thread busy.
       await untilState(
         app.store,
-        ({ facts }) => found.nodes.every(({ node }) => facts.units.has(node)),
-        SNAPSHOTS_MS,
+        ({ facts }) => result.nodes.every(({ node }) => facts.units.has(node)),
+        SNAPSHOT_WAIT_MS,
         context,
       );
     }
@@ -204,15 +216,15 @@ export const showAsFound = (load: LoadWith, context: CommandContext): Follow => 
     return true;
   };
   const searchUntilFound = async (app: App): Promise<void> => {
-    while (!stopped.aborted && !(await watch(app))) await pause(RETRY_MS, stopped);
+    while (!stopped.aborted && !(await discoverContinuously(app))) await pause(RETRY_MS, stopped);
   };
   return (app) => {
     void searchUntilFound(app);
-    const files = followFiles(app, reload);
+    const fileWatcher = followFiles(app, reload);
     const stop = (): void => {
-      end.abort();
-      files.stop();
+      stopController.abort();
+      fileWatcher.stop();
     };
-    return { ...files, stop };
+    return { ...fileWatcher, stop };
   };
 };

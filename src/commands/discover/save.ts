@@ -17,10 +17,10 @@ import { exitCode, type Refusal, refusal } from '../command.ts';
 
 /** Copies the file to the first free name of `FILE.old`, `FILE.old2`, …, and returns that name. */
 const backUp = (path: string): string => {
-  let old = `${path}.old`;
-  for (let number = 2; existsSync(old); number += 1) old = `${path}.old${number}`;
-  copyFileSync(path, old, constants.COPYFILE_EXCL);
-  return old;
+  let backupPath = `${path}.old`;
+  for (let number = 2; existsSync(backupPath); number += 1) backupPath = `${path}.old${number}`;
+  copyFileSync(path, backupPath, constants.COPYFILE_EXCL);
+  return backupPath;
 };
 
 const cannotCreate = (message: string, remedy = 'Choose another directory with --out DIR.'): Refusal =>
@@ -38,34 +38,34 @@ export const checkPlace = (path: string, force: boolean): void => {
 };
 
 /** Backs up a file whose content would change, because it may have been edited by hand. Returns the line to print. */
-const keepFormer = (path: string, text: string): readonly string[] => {
-  const former = existsSync(path) ? readFileSync(path, 'utf8') : text;
-  return former === text ? [] : [`kept ${backUp(path)}`];
+const backUpIfChanged = (path: string, text: string): readonly string[] => {
+  const existingText = existsSync(path) ? readFileSync(path, 'utf8') : text;
+  return existingText === text ? [] : [`kept ${backUp(path)}`];
 };
 
 /** The files are world-readable: they hold no secret, and other users of the host may want to use them. */
 const MODE = 0o644;
 
 /** Writes a temporary file in the same directory, and gives it the final name once it is complete. */
-const writeWhole = (path: string, text: string, force: boolean): void => {
-  const draft = `${path}.${process.pid}.new`;
+const writeAtomically = (path: string, text: string, force: boolean): void => {
+  const temporaryPath = `${path}.${process.pid}.new`;
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(draft, text, { mode: MODE, flag: 'wx' });
+  writeFileSync(temporaryPath, text, { mode: MODE, flag: 'wx' });
   try {
     // A link fails if the name is taken; a rename overwrites.
-    if (force) renameSync(draft, path);
-    else linkSync(draft, path);
+    if (force) renameSync(temporaryPath, path);
+    else linkSync(temporaryPath, path);
   } finally {
-    rmSync(draft, { force: true });
+    rmSync(temporaryPath, { force: true });
   }
 };
 
 /** Writes the file; only `force` replaces one. Returns the lines that say what was done, or throws a `Refusal`. */
 export const saveFile = (path: string, text: string, force: boolean): readonly string[] => {
   try {
-    const kept = force ? keepFormer(path, text) : [];
-    writeWhole(path, text, force);
-    return [`wrote ${path}`, ...kept];
+    const backupLines = force ? backUpIfChanged(path, text) : [];
+    writeAtomically(path, text, force);
+    return [`wrote ${path}`, ...backupLines];
   } catch (error) {
     throw cannotCreate(`${path} cannot be written: ${reasonIn(error)}`);
   }

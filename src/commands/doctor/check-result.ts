@@ -13,7 +13,7 @@ export type CheckResult = {
 };
 
 export type Section = {
-  /** `here`, or a node's name. */
+  /** `here` for the local host, or a node's name. */
   readonly title: string;
   readonly findings: readonly CheckResult[];
 };
@@ -25,7 +25,7 @@ export const ok = (check: string, words: string, ms?: number): CheckResult => ({
   ms,
 });
 
-const bad =
+const problemWithState =
   (state: 'warning' | 'failed') =>
   (check: string, words: string, remedy: string, ms?: number): CheckResult => ({
     ...ok(check, words, ms),
@@ -33,8 +33,8 @@ const bad =
     ...(remedy === '' ? {} : { remedy }),
   });
 
-export const warning = bad('warning');
-export const failed = bad('failed');
+export const warning = problemWithState('warning');
+export const failed = problemWithState('failed');
 
 export const skipped = (check: string, words: string): CheckResult => ({ check, state: 'skipped', words });
 

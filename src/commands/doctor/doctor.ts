@@ -26,7 +26,7 @@ const NODES_AT_ONCE = 4;
 /** More handshakes at the same time would slow each other down. */
 const ENDPOINTS_AT_ONCE = 6;
 
-type Doctor = {
+type DoctorContext = {
   readonly config: Config;
   readonly context: CommandContext;
   readonly links: Links;
@@ -34,8 +34,8 @@ type Doctor = {
   readonly endpoints: PQueue;
 };
 
-const endpointPoll = async (
-  { prober, config, context }: Doctor,
+const checkEndpoint = async (
+  { prober, config, context }: DoctorContext,
   target: CheckTarget,
 ): Promise<CheckResult> => {
   let result = await prober.probe(target, context.stopped);
@@ -44,15 +44,15 @@ const endpointPoll = async (
   return endpointResult(target, result, context.clock.now(), judgeOptionsOf(config).certificateWarnMs);
 };
 
-const sshResults = async (doctor: Doctor, node: ClusterNode): Promise<readonly CheckResult[]> => {
+const sshResults = async (doctor: DoctorContext, node: ClusterNode): Promise<readonly CheckResult[]> => {
   const { config, context, links } = doctor;
   const login = await loginResults(node, config, context, links);
   const link = links.link(node.name);
   if (!login.isLoggedIn || link === undefined) {
-    const isUsed = config.ssh.enabled && node.ssh !== undefined;
+    const usesSsh = config.ssh.enabled && node.ssh !== undefined;
     return [
       ...login.findings,
-      ...(isUsed ? [skipped('the rest', 'cannot be checked without ssh')] : []),
+      ...(usesSsh ? [skipped('the rest', 'cannot be checked without ssh')] : []),
       ...blindSpotResults(config, node),
     ];
   }
@@ -60,9 +60,10 @@ const sshResults = async (doctor: Doctor, node: ClusterNode): Promise<readonly C
   return [...login.findings, ...(await nodeResults({ node, link, config, clock, signal }))];
 };
 
-const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> => {
+const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Section> => {
   const { config, context, endpoints } = doctor;
   if (context.stopped.aborted) return { title: node.name, findings: [] };
+  // A check that belongs to no node, such as that of an entry point, is listed under the first node.
   const targets = expectedTargets(config.topology, { ...config.inventory, nodes: [node] }).filter(
     (target) => (target.node || config.inventory.nodes[0]?.name) === node.name,
   );
@@ -70,44 +71,44 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
   const isOverSsh =
     targets.some(({ via }) => via === 'ssh') ||
     (node.via === undefined && (await doctor.links.link(node.name)?.isIndirect()) === true);
-  const named = nameResult(node, context, !isOverSsh);
-  const loggedIn = sshResults(doctor, node);
-  const [name, login, answers] = await Promise.all([
-    named,
-    loggedIn,
+  const nameCheck = nameResult(node, context, !isOverSsh);
+  const sshChecks = sshResults(doctor, node);
+  const [name, login, endpointResults] = await Promise.all([
+    nameCheck,
+    sshChecks,
     // Without an address, or before a needed ssh login, every endpoint would only report the same failure.
-    Promise.all([named, isOverSsh && loggedIn]).then(([{ state }]) =>
+    Promise.all([nameCheck, isOverSsh && sshChecks]).then(([{ state }]) =>
       state === 'failed' && !isOverSsh
         ? [skipped('endpoints', 'cannot be checked without an address')]
-        : endpoints.addAll(targets.map((target) => () => endpointPoll(doctor, target))),
+        : endpoints.addAll(targets.map((target) => () => checkEndpoint(doctor, target))),
     ),
   ]);
-  return { title: node.name, findings: [name, ...login, ...answers] };
+  return { title: node.name, findings: [name, ...login, ...endpointResults] };
 };
 
 const flags = { ...onNode, ...nodes, ...json };
 
 /** The first section is that of this host. The field `schema` counts breaking changes. */
 const sectionsJson = (cluster: string, sections: readonly Section[]): string => {
-  const [here, ...nodes] = sections.map(({ title, findings }) => ({
+  const [localSection, ...nodes] = sections.map(({ title, findings }) => ({
     name: title,
     findings: findings.map((finding) => pick(finding, 'check', 'state', 'words', 'remedy', 'ms')),
   }));
-  return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), here: here?.findings ?? [], nodes })}\n`;
+  return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), here: localSection?.findings ?? [], nodes })}\n`;
 };
 
-const EXIT = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
+const EXIT_CODES = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
 
 const doctor = async (context: CommandContext<typeof flags>): Promise<number> => {
   const config = await searchConfig(context);
   const { stdout, clock, random, stopped } = context;
-  const wanted = context.flags.node?.flatMap((word) => readNodeWord(word, config.inventory));
-  const chosen = config.inventory.nodes.filter(({ name }) => wanted?.includes(name) ?? true);
-  const text = context.flags.json ? undefined : await import('./output.ts');
+  const requestedNames = context.flags.node?.flatMap((arg) => readNodeWord(arg, config.inventory));
+  const selectedNodes = config.inventory.nodes.filter(({ name }) => requestedNames?.includes(name) ?? true);
+  const textFormat = context.flags.json ? undefined : await import('./output.ts');
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const withPasteableRemedy = (result: CheckResult): CheckResult =>
     result.remedy ? { ...result, remedy: withClusterFlags(result.remedy, config.clusterFlags) } : result;
-  const links = connect(config, context, wanted);
+  const links = connect(config, context, requestedNames);
   const prober = (context.network?.createProber ?? createProber)({
     ...probeOptionsOf(config),
     clock,
@@ -116,26 +117,26 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   });
   const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
-  const all: Doctor = { config, context, links, prober, endpoints };
-  const nodeSections = chosen.map((node) => queue.add(() => sectionOf(all, node)));
+  const doctorContext: DoctorContext = { config, context, links, prober, endpoints };
+  const nodeSections = selectedNodes.map((node) => queue.add(() => sectionOf(doctorContext, node)));
   try {
     const sections: Section[] = [];
+    const localSection = Promise.all([
+      localResults(config, context),
+      prometheusResults(config, context),
+    ]).then((findings) => ({ title: 'here', findings: findings.flat() }));
     // Sections are written in the order of the configuration, each once those before it are written.
-    for (const pending of [
-      Promise.all([localResults(config, context), prometheusResults(config, context)]).then((findings) => ({
-        title: 'here',
-        findings: findings.flat(),
-      })),
-      ...nodeSections,
-    ]) {
-      const { title, findings } = await pending;
+    for (const pendingSection of [localSection, ...nodeSections]) {
+      const { title, findings } = await pendingSection;
       if (stopped.aborted) return exitCode.ok;
       const section = { title, findings: findings.map(withPasteableRemedy) };
       sections.push(section);
-      if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
+      if (textFormat !== undefined) stdout.write(`${textFormat.sectionText(section, options)}\n`);
     }
-    stdout.write(text === undefined ? sectionsJson(config.cluster, sections) : text.summaryText(sections));
-    return EXIT[worstOf(sections)];
+    stdout.write(
+      textFormat === undefined ? sectionsJson(config.cluster, sections) : textFormat.summaryText(sections),
+    );
+    return EXIT_CODES[worstOf(sections)];
   } finally {
     // After a signal the running checks end at once. They must all have ended before the connections are closed.
     await Promise.allSettled(nodeSections);

@@ -1,4 +1,4 @@
-/** Judges the poll of an endpoint: connection, TLS, answer, and how long its certificate is valid. */
+/** Evaluates the poll of an endpoint: connection, TLS, answer, and how long its certificate is valid. */
 
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { failureReason, readAnswer } from '../../facts/answer.ts';
@@ -61,24 +61,24 @@ export const endpointResult = (
 ): CheckResult => {
   const { spec } = target;
   const service = target.service === DOOR ? 'entry point' : target.service;
-  const where = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
+  const checkLabel = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
   const ms = result.phases.totalMs;
   if (!result.ok) {
     const { kind, detail } = result.failure;
     const problem = detail === '' ? reasonText(failureReason(result.failure)) : detail;
-    return failed(service, `${where}: ${problem}`, remedyOf(kind, target), ms);
+    return failed(service, `${checkLabel}: ${problem}`, remedyOf(kind, target), ms);
   }
   const validity = validityText(result, nowMs);
-  const leftMs = (result.certificate?.notAfterMs ?? Number.POSITIVE_INFINITY) - nowMs;
-  if (leftMs < warnMs)
-    return warning(service, `${where}${validity}`, 'renew the certificate before it expires', ms);
+  const remainingMs = (result.certificate?.notAfterMs ?? Number.POSITIVE_INFINITY) - nowMs;
+  if (remainingMs < warnMs)
+    return warning(service, `${checkLabel}${validity}`, 'renew the certificate before it expires', ms);
   const { reason } = readAnswer(spec, result);
   if (reason?.kind === 'answer')
-    return warning(service, `${where}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
+    return warning(service, `${checkLabel}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
   if (spec.anyAuthority && !result.insecure) {
     const remedy = 'if the CA is private, name its certificate as tls.ca in the configuration';
-    return warning(service, `${where}${route}${validity}, but its CA is not verified`, remedy, ms);
+    return warning(service, `${checkLabel}${route}${validity}, but its CA is not verified`, remedy, ms);
   }
-  return ok(service, `${where}${route}${validity}${result.insecure ? ', not verified' : ''}`, ms);
+  return ok(service, `${checkLabel}${route}${validity}${result.insecure ? ', not verified' : ''}`, ms);
 };

@@ -12,6 +12,10 @@ import { runProcess } from '../../observe/ssh/run.ts';
 import type { CommandContext } from '../command.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
+const GROUP_WRITABLE = 0o020;
+const WORLD_WRITABLE = 0o002;
+const STICKY = 0o1000;
+
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8).padStart(4, '0');
 
 const configResult = ({ file, inventory }: Config): CheckResult => {
@@ -19,7 +23,7 @@ const configResult = ({ file, inventory }: Config): CheckResult => {
   if (file === undefined) return ok('config', `no file: ${nodes}`);
   const summary = `${file}, mode ${modeOf(file)}, ${nodes}`;
   // Anyone who can write to this file can name an ssh_config in it, and an ssh_config can run programs as the operator.
-  return (statSync(file).mode & 0o022) === 0
+  return (statSync(file).mode & (GROUP_WRITABLE | WORLD_WRITABLE)) === 0
     ? ok('config', summary)
     : warning('config', `${summary}: other users can write to it`, `chmod go-w ${file}`);
 };
@@ -30,11 +34,11 @@ const clientResult = async (
 ): Promise<CheckResult> => {
   if (!ssh.enabled) return ok('ssh client', 'not used: ssh.enabled is false');
   if (inventory.nodes.every((node) => node.ssh === THIS_HOST)) return ok('ssh client', 'not used');
-  const ran = await runProcess('ssh', ['-V'], { timeoutMs: 5000, maxBytes: 1024, clock, signal: stopped });
-  const version = sanitiseLine(ran.stderr.trim().split('\n')[0] ?? '', 80);
-  if (ran.exitCode === 0) return ok('ssh client', version, ran.durationMs);
+  const result = await runProcess('ssh', ['-V'], { timeoutMs: 5000, maxBytes: 1024, clock, signal: stopped });
+  const version = sanitiseLine(result.stderr.trim().split('\n')[0] ?? '', 80);
+  if (result.exitCode === 0) return ok('ssh client', version, result.durationMs);
   const remedy = 'install the OpenSSH client, and make sure that ssh is in PATH';
-  return failed('ssh client', ran.reason || version, remedy);
+  return failed('ssh client', result.reason || version, remedy);
 };
 
 const mayWrite = (path: string): boolean => tryRead(() => accessSync(path, constants.W_OK)).ok;
@@ -46,23 +50,23 @@ const existingParent = (path: string): string =>
 const auditResult = ({ audit, readOnly }: Config): CheckResult => {
   const { file } = audit;
   const existingPath = existingParent(file);
-  const isFile = existsSync(file);
+  const exists = existsSync(file);
   const directory = dirname(file);
-  if (isFile ? !statSync(file).isFile() : !statSync(existingPath).isDirectory()) {
-    const what = isFile ? 'it is not a regular file' : `${existingPath} is not a directory`;
-    return failed('audit', `${file}: ${what}`, 'set audit.file to a file of your own');
+  if (exists ? !statSync(file).isFile() : !statSync(existingPath).isDirectory()) {
+    const problem = exists ? 'it is not a regular file' : `${existingPath} is not a directory`;
+    return failed('audit', `${file}: ${problem}`, 'set audit.file to a file of your own');
   }
   if (!mayWrite(existingPath)) {
     // No action runs without an audit record, but a read-only console needs none.
-    const finding = readOnly ? warning : failed;
+    const toResult = readOnly ? warning : failed;
     const remedy = 'make it writable, or set audit.file to a file of your own';
-    return finding('audit', `${file}: ${isFile ? 'it' : existingPath} is not writable`, remedy);
+    return toResult('audit', `${file}: ${exists ? 'it' : existingPath} is not writable`, remedy);
   }
-  if (isFile && (statSync(file).mode & 0o002) !== 0)
+  if (exists && (statSync(file).mode & WORLD_WRITABLE) !== 0)
     return failed('audit', `${file}: all users can write to it`, `chmod o-w ${file}`);
-  if (existsSync(directory) && (statSync(directory).mode & 0o1002) === 0o002)
+  if (existsSync(directory) && (statSync(directory).mode & (STICKY | WORLD_WRITABLE)) === WORLD_WRITABLE)
     return failed('audit', `${file}: all users can replace it`, `chmod o-w ${directory}`);
-  return ok('audit', isFile ? `${file}, mode ${modeOf(file)}` : `${file}, created at the first action`);
+  return ok('audit', exists ? `${file}, mode ${modeOf(file)}` : `${file}, created at the first action`);
 };
 
 /**

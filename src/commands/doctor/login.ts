@@ -39,23 +39,25 @@ export const nameResult = async (
 };
 
 const routeText = (ssh: EffectiveSsh): string => {
-  const through =
-    ssh.jump === undefined ? (ssh.proxied ? ' through a ProxyCommand' : '') : ` through ${ssh.jump}`;
-  return `${ssh.user}@${hostPort(ssh.hostName, ssh.port)}${through}`;
+  const destination = `${ssh.user}@${hostPort(ssh.hostName, ssh.port)}`;
+  if (ssh.jump !== undefined) return `${destination} through ${ssh.jump}`;
+  return ssh.proxied ? `${destination} through a ProxyCommand` : destination;
 };
 
 /** Returns the manual fix for a failed login, as a command for this node where possible. */
 const remedyOf = (
   failure: SshFailure,
   node: ClusterNode,
-  effective: EffectiveSsh,
+  effectiveSettings: EffectiveSsh,
   config: Config,
 ): string => {
   const flags = config.ssh.configFile === undefined ? '' : `-F ${config.ssh.configFile} `;
   const knownHostsName =
-    effective.hostKeyAlias ??
-    (effective.port === 22 ? effective.hostName : `[${effective.hostName}]:${effective.port}`);
-  const [file] = effective.knownHosts;
+    effectiveSettings.hostKeyAlias ??
+    (effectiveSettings.port === 22
+      ? effectiveSettings.hostName
+      : `[${effectiveSettings.hostName}]:${effectiveSettings.port}`);
+  const [file] = effectiveSettings.knownHosts;
   const fileFlag = file === undefined ? '' : `-f ${file} `;
   if (failure.atJump === true) return failure.remedy;
   switch (failure.kind) {
@@ -98,12 +100,12 @@ export const loginResults = async (
   if (target === THIS_HOST) return { findings: [ok('ssh', 'not used: it is this host')], isLoggedIn: true };
   const { configFile, user } = config.ssh;
   const options = [...(node.sshOptions ?? []), ...config.ssh.options];
-  const effective = await effectiveSsh({ target, options, configFile, user }, clock, stopped);
-  if (!effective.ok) {
+  const effectiveSettings = await effectiveSsh({ target, options, configFile, user }, clock, stopped);
+  if (!effectiveSettings.ok) {
     const remedy = 'correct ssh_config or the ssh section of the configuration';
-    return { findings: [failed('ssh', effective.reason, remedy)], isLoggedIn: false };
+    return { findings: [failed('ssh', effectiveSettings.reason, remedy)], isLoggedIn: false };
   }
-  const { ssh } = effective;
+  const { ssh } = effectiveSettings;
   const login = await links.testLogin(node.name, stopped);
   const { failure, durationMs } = login;
   const remedy = failure === undefined ? '' : remedyOf(failure, node, ssh, config);

@@ -26,9 +26,9 @@ import { shellOn } from '../../observe/systemd/shell.ts';
 import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts';
 import { unitResults } from './units.ts';
 
-const ASK_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 /** These collectors would only repeat the finding about the journal. */
-const SKIPPED = ['logErrors', 'restarts'];
+const SKIPPED_COLLECTORS = ['logErrors', 'restarts'];
 
 export type NodeAccess = {
   readonly node: ClusterNode;
@@ -48,25 +48,32 @@ const systemdResult = ({ systemdVersion, systemState }: NodeUnits, ms: number): 
 /** Compares the node's clock with this host's. `date` gives whole seconds, so the reported offset is a lower bound. */
 const clockResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckResult> => {
   const beforeMs = clock.now();
-  const ran = await link.run(['date', '+%s'], { timeoutMs: ASK_MS, signal });
+  const result = await link.run(['date', '+%s'], { timeoutMs: QUERY_TIMEOUT_MS, signal });
   const afterMs = clock.now();
-  const seconds = ran.ok ? /^(\d{9,11})\s*$/u.exec(ran.stdout)?.[1] : undefined;
+  const seconds = result.ok ? /^(\d{9,11})\s*$/u.exec(result.stdout)?.[1] : undefined;
   if (seconds === undefined) return skipped('clock', 'the node did not report its time');
   const earliestMs = Number(seconds) * 1000;
   const ms = afterMs - beforeMs;
   const aheadMs = earliestMs - afterMs;
   const behindMs = beforeMs - (earliestMs + 1000);
-  const offMs = Math.max(aheadMs, behindMs);
-  if (offMs <= 1000) return ok('clock', 'within one second of this host', ms);
-  const summary = `${Math.floor(offMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
+  const offsetMs = Math.max(aheadMs, behindMs);
+  if (offsetMs <= 1000) return ok('clock', 'within one second of this host', ms);
+  const summary = `${Math.floor(offsetMs / 1000)} s ${aheadMs > behindMs ? 'ahead of' : 'behind'} this host`;
   return warning('clock', summary, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
 
 const hostResults = ({ hosts }: ClusterFacts): readonly CheckResult[] => {
-  const [{ now: host } = {}] = hosts.values();
+  // The facts cover only this one node.
+  const [hostFacts] = hosts.values();
+  const host = hostFacts?.now;
   if (host === undefined) return [];
-  const hanging = hangFaultsOf({ now: host }, host.atMs);
-  return hanging.map((fault) => warning('disks', hostFaultText(fault), HANG_REMEDY));
+  const hangFaults = hangFaultsOf({ now: host }, host.atMs);
+  return hangFaults.map((fault) => warning('disks', hostFaultText(fault), HANG_REMEDY));
+};
+
+const reasonToSkipRights = ({ readOnly, ssh }: Config): string => {
+  if (readOnly) return 'readOnly is true, so no action can run';
+  return ssh.checkRights ? 'sudo asks for a password (ssh.sudoAsks)' : 'ssh.checkRights is false';
 };
 
 const rightsResult = (
@@ -75,14 +82,7 @@ const rightsResult = (
   ms: number | undefined,
 ): CheckResult => {
   const { ssh } = config;
-  if (!asksRights(config)) {
-    const why = config.readOnly
-      ? 'readOnly is true, so no action can run'
-      : ssh.checkRights
-        ? 'sudo asks for a password (ssh.sudoAsks)'
-        : 'ssh.checkRights is false';
-    return ok('rights', `not checked: ${why}`);
-  }
+  if (!asksRights(config)) return ok('rights', `not checked: ${reasonToSkipRights(config)}`);
   const check = ssh.sudo && !isRoot(rights) ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
     const sshPrefix = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
@@ -102,27 +102,32 @@ const rightsResult = (
 const journalResult = async ({ link, config, clock, signal, node }: NodeAccess): Promise<CheckResult> => {
   const startedMs = clock.monotonic();
   const argv = journalctl({ units: watchedUnits(config.topology, node).slice(0, 1), lines: 1 });
-  const ran = await runJournalctl(shellOn(link), argv, { sudo: config.ssh.sudo, timeoutMs: ASK_MS, signal });
+  const result = await runJournalctl(shellOn(link), argv, {
+    sudo: config.ssh.sudo,
+    timeoutMs: QUERY_TIMEOUT_MS,
+    signal,
+  });
   const ms = clock.monotonic() - startedMs;
-  if (!ran.trouble) return ok('journal', `can be read${ran.usedSudo ? ', with sudo' : ''}`, ms);
-  const { detail, remedy } = ran.trouble;
+  if (!result.trouble) return ok('journal', `can be read${result.usedSudo ? ', with sudo' : ''}`, ms);
+  const { detail, remedy } = result.trouble;
   return warning('journal', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), ms);
 };
 
 const BRIDGE = 'systemd-stdio-bridge';
+const COMMAND_NOT_FOUND = 127;
 
 /** Opens the node's system bus as the console does, and waits until systemd has agreed to send its signals. */
 const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckResult> => {
   const startedMs = clock.monotonic();
   const tookMs = (): number => clock.monotonic() - startedMs;
-  const missing = `install ${BRIDGE} (it comes with systemd); until then changes are found by polling`;
-  const trouble = (detail: string, remedy: string): CheckResult =>
+  const installRemedy = `install ${BRIDGE} (it comes with systemd); until then changes are found by polling`;
+  const signalsWarning = (detail: string, remedy: string): CheckResult =>
     warning('signals', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), tookMs());
   const opened = await link.open([BRIDGE]);
-  if (!opened.ok) return trouble(opened.failure.detail, opened.failure.remedy);
+  if (!opened.ok) return signalsWarning(opened.failure.detail, opened.failure.remedy);
   const { command } = opened;
   command.stderr.resume();
-  const live = new Promise<CheckResult>((resolve) => {
+  const subscribed = new Promise<CheckResult>((resolve) => {
     const client = new BusClient({
       write: (bytes) => command.stdin.write(bytes),
       onLive: () => resolve(ok('signals', 'systemd reports changes at once', tookMs())),
@@ -132,17 +137,24 @@ const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<Check
       try {
         client.feed(chunk);
       } catch (error) {
-        resolve(trouble(`the system bus: ${error instanceof Error ? error.message : String(error)}`, ''));
+        resolve(
+          signalsWarning(`the system bus: ${error instanceof Error ? error.message : String(error)}`, ''),
+        );
       }
     });
   });
   const ended = command.ended.then((end) => {
-    const { detail, remedy } = troubleOf(end, BRIDGE, missing);
-    return trouble(detail, end.kind === 'exited' && end.exitCode === 127 ? remedy : missing);
+    const { detail, remedy } = troubleOf(end, BRIDGE, installRemedy);
+    return signalsWarning(
+      detail,
+      end.kind === 'exited' && end.exitCode === COMMAND_NOT_FOUND ? remedy : installRemedy,
+    );
   });
   try {
-    const result = await waitAtMost(Promise.race([live, ended]), ASK_MS, signal);
-    return result.kind === 'value' ? result.value : trouble('the system bus does not answer', missing);
+    const result = await waitAtMost(Promise.race([subscribed, ended]), QUERY_TIMEOUT_MS, signal);
+    return result.kind === 'value'
+      ? result.value
+      : signalsWarning('the system bus does not answer', installRemedy);
   } finally {
     command.close();
   }
@@ -162,15 +174,18 @@ export const blindSpotResults = (
 export const nodeResults = async (access: NodeAccess): Promise<readonly CheckResult[]> => {
   const { link, clock, signal, node, config } = access;
   const startedMs = clock.monotonic();
-  const also = asksRights(config) ? ['rights'] : [];
+  const extraCollectors = asksRights(config) ? ['rights'] : [];
   const nodeCollector = createNodeCollector(
     { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
-    { also },
+    { also: extraCollectors },
   );
-  const polled = await nodeCollector.snapshot({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
+  const snapshotResult = await nodeCollector.snapshot({
+    signal,
+    timeoutMs: config.ssh.connectTimeoutMs + QUERY_TIMEOUT_MS,
+  });
   const ms = clock.monotonic() - startedMs;
-  if (!polled.ok) {
-    const { kind, detail, remedy } = polled.failure;
+  if (!snapshotResult.ok) {
+    const { kind, detail, remedy } = snapshotResult.failure;
     return [
       failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms),
       ...blindSpotResults(config, node),
@@ -178,20 +193,22 @@ export const nodeResults = async (access: NodeAccess): Promise<readonly CheckRes
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
-  for (const { name, ask } of nodeCollector.collectors.filter((one) => !SKIPPED.includes(one.name))) {
-    const askedMs = clock.monotonic();
-    const answer = await ask(signal);
-    tookMs.set(name, clock.monotonic() - askedMs);
-    if (answer !== undefined && answer.kind !== 'view') facts = observe(facts, [answer]);
+  for (const { name, ask } of nodeCollector.collectors.filter(
+    (collector) => !SKIPPED_COLLECTORS.includes(collector.name),
+  )) {
+    const queryStartMs = clock.monotonic();
+    const result = await ask(signal);
+    tookMs.set(name, clock.monotonic() - queryStartMs);
+    if (result !== undefined && result.kind !== 'view') facts = observe(facts, [result]);
   }
   facts = observe(facts, [
     { kind: 'link', node: node.name, link: link.state() },
     { kind: 'blindSpots', node: node.name, answer: nodeCollector.blindSpots() },
   ]);
   const rights = facts.rights.get(node.name);
-  const { units } = withChangedFiles(polled.snapshot, facts.hosts.get(node.name)?.now);
+  const { units } = withChangedFiles(snapshotResult.snapshot, facts.hosts.get(node.name)?.now);
   return [
-    systemdResult(polled.snapshot, ms),
+    systemdResult(snapshotResult.snapshot, ms),
     ...unitResults(node, config.ssh.sudo && !isRoot(rights), units),
     await clockResult(access),
     ...hostResults(facts),

@@ -1,6 +1,8 @@
 /** Checks an existing Prometheus: whether it answers, and which of its series belong to the topology. */
+
 import type { Config } from '../../config/types.ts';
 import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import type { Fleet } from '../../diagnose/fleet/model.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import { namelessQuery, scrapeQuery, strangersQuery } from '../../observe/prometheus/queries.ts';
@@ -18,8 +20,48 @@ const firstFew = (names: readonly string[]): string => names.slice(0, MAX_NAMES)
 const scrapeResult = (configuredMs: number, seconds: number): CheckResult => {
   const summary = `each node every ${Math.round(seconds)} s`;
   if (seconds * 1000 <= configuredMs * SCRAPE_TOLERANCE) return ok('its scrapes', summary);
-  const why = `${summary}, which is less often than prometheus.scrape specifies: healthy nodes may count as stale`;
-  return warning('its scrapes', why, `set prometheus.scrape to ${Math.round(seconds)}s`);
+  const message = `${summary}, which is less often than prometheus.scrape specifies: healthy nodes may count as stale`;
+  return warning('its scrapes', message, `set prometheus.scrape to ${Math.round(seconds)}s`);
+};
+
+type QueryResponse = Awaited<ReturnType<ReturnType<typeof createPrometheusClient>['ask']>>;
+
+const firstValue = (response: QueryResponse): number | undefined =>
+  response.ok ? response.samples[0]?.value : undefined;
+
+const nodesResult = ({ nodes, groups }: Fleet, job: string): CheckResult => {
+  if (nodes !== 0) return ok('its nodes', `${plural(nodes, 'node')} in ${plural(groups.length, 'group')}`);
+  return failed(
+    'its nodes',
+    `no node exporter in job "${job}"`,
+    'set prometheus.job, and check prometheus.select',
+  );
+};
+
+const nodeLabelResults = (unlabelledNodes: QueryResponse, label: string): readonly CheckResult[] => {
+  const count = firstValue(unlabelledNodes) ?? 0;
+  if (count === 0) return [];
+  const remedy = 'set prometheus.node to a label that every exporter has, such as instance';
+  return [warning('their names', `${plural(count, 'node')} without the label "${label}"`, remedy)];
+};
+
+const servicesResult = (fleet: Fleet, topology: Config['topology']): CheckResult => {
+  const scrapedServices = new Set(fleet.services.map(({ name }) => name));
+  const missingUnits = topology.services
+    .filter(({ name }) => !scrapedServices.has(name))
+    .map(({ unit }) => unit);
+  if (missingUnits.length === 0) return ok('its services', `all ${scrapedServices.size} of the topology`);
+  const remedy = 'start the node exporters with --collector.systemd, or probe these services';
+  return warning('its services', `no series of ${firstFew(missingUnits)}`, remedy);
+};
+
+const probeResults = (unmatchedProbes: QueryResponse): readonly CheckResult[] => {
+  const names = unmatchedProbes.ok
+    ? unmatchedProbes.samples.flatMap(({ labels }) => labels.instance ?? [])
+    : [];
+  if (names.length === 0) return [];
+  const remedy = 'set prometheus.node to a label that exporters and probes share';
+  return [warning('its probes', `probes that match no known node: ${firstFew(names)}`, remedy)];
 };
 
 /** Resolves with no results if the configuration names no Prometheus. */
@@ -28,25 +70,15 @@ export const prometheusResults = async (
   { clock }: Pick<CommandContext, 'clock'>,
 ): Promise<readonly CheckResult[]> => {
   if (prometheus === undefined) return [];
-  const watched = { prometheus, topology, cluster };
+  const queryScope = { prometheus, topology, cluster };
   const client = createPrometheusClient(prometheus);
   try {
-    const begunMs = clock.monotonic();
-    const result = await client.look(watched);
-    const tookMs = clock.monotonic() - begunMs;
+    const startedMs = clock.monotonic();
+    const result = await client.look(queryScope);
+    const tookMs = clock.monotonic() - startedMs;
     if (!result.ok) return [failed('Prometheus', result.problem, result.remedy, tookMs)];
     const { node, group } = prometheus;
     const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
-    const found = new Set(fleet.services.map(({ name }) => name));
-    const missing = topology.services.filter(({ name }) => !found.has(name)).map(({ unit }) => unit);
-    const [nameless, scrape, strangers] = [
-      await client.ask(namelessQuery(watched)),
-      await client.ask(scrapeQuery(watched)),
-      await client.ask(strangersQuery(watched)),
-    ];
-    const names = strangers.ok ? strangers.samples.flatMap(({ labels }) => labels.instance ?? []) : [];
-    const unnamed = nameless.ok ? (nameless.samples[0]?.value ?? 0) : 0;
-    const seconds = (scrape.ok ? scrape.samples[0]?.value : undefined) ?? Number.NaN;
     const findings: CheckResult[] = [];
     if (fleet.nodes >= RULES_FROM_NODES && !result.isRecorded) {
       const summary = 'without recording rules, each refresh costs Prometheus seconds of CPU time';
@@ -56,25 +88,16 @@ export const prometheusResults = async (
       const rules = result.isRecorded ? ', with recording rules' : '';
       findings.push(ok('Prometheus', `${prometheus.url}${rules}`, tookMs));
     }
-    if (fleet.nodes === 0) {
-      const remedy = 'set prometheus.job, and check prometheus.select';
-      findings.push(failed('its nodes', `no node exporter in job "${prometheus.job}"`, remedy));
-    } else
-      findings.push(
-        ok('its nodes', `${plural(fleet.nodes, 'node')} in ${plural(fleet.groups.length, 'group')}`),
-      );
-    if (unnamed !== 0) {
-      const remedy = 'set prometheus.node to a label that every exporter has, such as instance';
-      findings.push(warning('their names', `${plural(unnamed, 'node')} without the label "${node}"`, remedy));
-    }
-    if (missing.length > 0) {
-      const remedy = 'start the node exporters with --collector.systemd, or probe these services';
-      findings.push(warning('its services', `no series of ${firstFew(missing)}`, remedy));
-    } else findings.push(ok('its services', `all ${found.size} of the topology`));
-    if (names.length > 0) {
-      const remedy = 'set prometheus.node to a label that exporters and probes share';
-      findings.push(warning('its probes', `probes that match no known node: ${firstFew(names)}`, remedy));
-    }
+    const unlabelledNodes = await client.ask(namelessQuery(queryScope));
+    const scrapeInterval = await client.ask(scrapeQuery(queryScope));
+    const unmatchedProbes = await client.ask(strangersQuery(queryScope));
+    findings.push(
+      nodesResult(fleet, prometheus.job),
+      ...nodeLabelResults(unlabelledNodes, node),
+      servicesResult(fleet, topology),
+      ...probeResults(unmatchedProbes),
+    );
+    const seconds = firstValue(scrapeInterval) ?? Number.NaN;
     return Number.isFinite(seconds) ? [...findings, scrapeResult(prometheus.scrapeMs, seconds)] : findings;
   } finally {
     await client.close();

@@ -17,10 +17,10 @@ import {
 } from '../../model/unit.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
-type Trouble = {
-  readonly as: typeof failed;
-  readonly words: string;
-  readonly is: (facts: UnitFacts) => boolean;
+type UnitProblem = {
+  readonly toResult: typeof failed;
+  readonly message: string;
+  readonly appliesTo: (facts: UnitFacts) => boolean;
   /** The verb of systemctl that fixes or shows it; undefined when there is none. */
   readonly verb?: string;
   /** The command that fixes the problem on the node, if that is not systemctl. */
@@ -28,48 +28,48 @@ type Trouble = {
 };
 
 /** Only the first that applies to a unit is reported. */
-const TROUBLES: readonly Trouble[] = [
-  { as: failed, words: 'not installed', is: isMissing },
+const UNIT_PROBLEMS: readonly UnitProblem[] = [
+  { toResult: failed, message: 'not installed', appliesTo: isMissing },
   {
-    as: failed,
-    words: 'not running, because systemd does not run for their account',
-    is: lacksManager,
+    toResult: failed,
+    message: 'not running, because systemd does not run for their account',
+    appliesTo: lacksManager,
     command: 'loginctl enable-linger',
   },
   {
-    as: failed,
-    words: 'masked',
-    is: (unit) => isMasked(unit) || hasMaskedFile(unit),
+    toResult: failed,
+    message: 'masked',
+    appliesTo: (unit) => isMasked(unit) || hasMaskedFile(unit),
     verb: 'unmask',
   },
   {
-    as: failed,
-    words: 'cannot be read',
-    is: hasBrokenFile,
+    toResult: failed,
+    message: 'cannot be read',
+    appliesTo: hasBrokenFile,
     verb: 'status',
   },
   {
-    as: warning,
-    words: 'state unknown, because systemctl --user did not answer',
-    is: isUnanswered,
+    toResult: warning,
+    message: 'state unknown, because systemctl --user did not answer',
+    appliesTo: isUnanswered,
     verb: 'status',
   },
   {
-    as: warning,
-    words: 'a byte of the command line is not UTF-8, so that systemctl show fails',
-    is: isUnreadable,
+    toResult: warning,
+    message: 'a byte of the command line is not UTF-8, so that systemctl show fails',
+    appliesTo: isUnreadable,
     verb: 'cat',
   },
   {
-    as: warning,
-    words: 'disabled, so they do not start at boot',
-    is: (unit) => !isUnloaded(unit) && isDisabled(unit),
+    toResult: warning,
+    message: 'disabled, so they do not start at boot',
+    appliesTo: (unit) => !isUnloaded(unit) && isDisabled(unit),
     verb: 'enable',
   },
   {
-    as: warning,
-    words: 'running only while their account is logged in, as it is now',
-    is: ({ account }) => account?.lingers === false,
+    toResult: warning,
+    message: 'running only while their account is logged in, as it is now',
+    appliesTo: ({ account }) => account?.lingers === false,
     command: 'loginctl enable-linger',
   },
 ];
@@ -82,24 +82,34 @@ const systemctlOf = (verb: string, names: readonly UnitName[], sudo: boolean): s
     : `${sudo ? 'sudo ' : ''}systemctl ${verb} ${systemUnits.join(' ')}`;
 };
 
+type SshNode = Pick<ClusterNode, 'name' | 'ssh' | 'sshOptions'>;
+
+const remedyFor = (
+  problem: UnitProblem,
+  units: readonly UnitFacts[],
+  node: SshNode,
+  sudo: boolean,
+): string => {
+  if (problem.verb === 'enable' && units.some((unit) => unit.isReadOnly)) return READ_ONLY_UNITS;
+  const names = units.map(({ unit }) => unit);
+  const command = problem.command ?? (problem.verb && systemctlOf(problem.verb, names, sudo));
+  if (command === undefined) return `install them, or leave them out with "services:" of ${node.name}`;
+  return node.ssh === THIS_HOST ? command : `ssh ${sshWords(node)} ${command}`;
+};
+
 export const unitResults = (
-  node: Pick<ClusterNode, 'name' | 'ssh' | 'sshOptions'>,
+  node: SshNode,
   sudo: boolean,
   units: readonly UnitFacts[],
 ): readonly CheckResult[] => {
-  const found = TROUBLES.flatMap((trouble): CheckResult[] => {
-    const affected = units.filter((facts) => TROUBLES.find(({ is }) => is(facts)) === trouble);
-    if (affected.length === 0) return [];
-    const names = affected.map(({ unit }) => unit);
-    const command = trouble.command ?? (trouble.verb && systemctlOf(trouble.verb, names, sudo));
-    const remedy =
-      command === undefined
-        ? `install them, or leave them out with "services:" of ${node.name}`
-        : node.ssh === THIS_HOST
-          ? command
-          : `ssh ${sshWords(node)} ${command}`;
-    const bootRemedy = trouble.verb === 'enable' && affected.some((one) => one.isReadOnly) && READ_ONLY_UNITS;
-    return [trouble.as('units', `${trouble.words}: ${names.join(', ')}`, bootRemedy || remedy)];
+  const results = UNIT_PROBLEMS.flatMap((problem): CheckResult[] => {
+    const affectedUnits = units.filter(
+      (facts) => UNIT_PROBLEMS.find(({ appliesTo }) => appliesTo(facts)) === problem,
+    );
+    if (affectedUnits.length === 0) return [];
+    const names = affectedUnits.map(({ unit }) => unit);
+    const remedy = remedyFor(problem, affectedUnits, node, sudo);
+    return [problem.toResult('units', `${problem.message}: ${names.join(', ')}`, remedy)];
   });
-  return found.length > 0 ? found : [ok('units', `${units.length} of ${units.length} are installed`)];
+  return results.length > 0 ? results : [ok('units', `${units.length} of ${units.length} are installed`)];
 };

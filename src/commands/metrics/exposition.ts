@@ -54,8 +54,8 @@ const createCounters = (registry: Registry, { topology, inventory }: ExpositionO
   };
 };
 
-export const createExposition = (watched: ExpositionOptions) => {
-  const { version, topology, inventory } = watched;
+export const createExposition = (options: ExpositionOptions) => {
+  const { version, topology, inventory } = options;
   const registry = new Registry();
   const buildLabels = { version, cluster: inventory.cluster, topology: topology.name };
   const gauges = Object.entries<Metric>(METRICS).flatMap(([name, { help, labels, collect }]) =>
@@ -65,15 +65,15 @@ export const createExposition = (watched: ExpositionOptions) => {
   );
   return {
     contentType: registry.contentType,
-    count: createCounters(registry, watched),
+    count: createCounters(registry, options),
     text: (state: ScrapedState): Promise<string> => {
       for (const { gauge, labels, collect } of gauges) {
         // Series that are no longer known would otherwise keep their last value for ever.
         gauge.reset();
         // prom-client resets a gauge without labels to 0, which would look like a known value.
         if (labels.length === 0) gauge.remove();
-        for (const [own, value] of collect({ ...state, buildLabels }))
-          if (value !== undefined) gauge.set(own, value);
+        for (const [seriesLabels, value] of collect({ ...state, buildLabels }))
+          if (value !== undefined) gauge.set(seriesLabels, value);
       }
       return registry.metrics();
     },

@@ -13,8 +13,8 @@ const MAX_PORT = 65_535;
 
 /** Parses `127.0.0.1:9808`, `[::1]:9808` or `localhost:9808`; otherwise undefined. Port 0 selects a free port. */
 export const parseListen = (text: string): ListenAddress | undefined => {
-  const [, ipv6, other, digits] = HOST_PORT.exec(text) ?? [];
-  const host = ipv6 ?? other;
+  const [, ipv6, nameOrIpv4, digits] = HOST_PORT.exec(text) ?? [];
+  const host = ipv6 ?? nameOrIpv4;
   const port = Number(digits);
   if (host === undefined || port > MAX_PORT) return undefined;
   if (ipv6 !== undefined && isIP(ipv6) !== 6) return undefined;
@@ -25,8 +25,8 @@ export const parseListen = (text: string): ListenAddress | undefined => {
 
 export const listenAddress: ValueType<ListenAddress> = {
   placeholder: 'HOST:PORT',
-  read: (typed) =>
-    parseListen(typed) ??
+  read: (input) =>
+    parseListen(input) ??
     new NotA(
       'an address and port',
       'Write it like 127.0.0.1:9808 or [::1]:9808; 0.0.0.0:9808 is open to every host that reaches this one.',
@@ -45,16 +45,16 @@ export const listenTrouble = (
   code = 'unknown error',
 ): readonly [message: string, remedy: string] => {
   const { host, port } = address;
-  const where = authority(address);
+  const addressText = authority(address);
   switch (code) {
     case 'EADDRINUSE':
       return [
-        `${where} is already in use`,
+        `${addressText} is already in use`,
         `Another "plasmatop metrics" may be running: ss -ltnp 'sport = :${port}' shows it. Or name another port with --listen.`,
       ];
     case 'EADDRNOTAVAIL':
       return [`${host} is not an address of this host`, 'Name one with --listen; ip address shows them.'];
     default:
-      return [`cannot listen on ${where}: ${code}`, 'Name another one with --listen.'];
+      return [`cannot listen on ${addressText}: ${code}`, 'Name another one with --listen.'];
   }
 };

@@ -31,7 +31,7 @@ export type Listening =
 
 const PLAIN = 'text/plain; charset=utf-8';
 
-const answer = (
+const respond = (
   response: ServerResponse,
   status: number,
   body: string,
@@ -51,7 +51,7 @@ const answer = (
 export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> => {
   const { address, clock, contentType, text } = options;
   let cached: { readonly atMs: number; readonly text: Promise<string> } | undefined;
-  const textNow = (): Promise<string> => {
+  const cachedText = (): Promise<string> => {
     const nowMs = clock.monotonic();
     if (cached === undefined || nowMs - cached.atMs >= CACHE_MS) cached = { atMs: nowMs, text: text() };
     return cached.text;
@@ -59,12 +59,12 @@ export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> 
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [path] = (request.url ?? '').split('?');
     if (path !== '/metrics') {
-      answer(response, 404, 'There is only /metrics.\n');
+      respond(response, 404, 'There is only /metrics.\n');
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       // Further data on this connection would be an unwanted body.
-      answer(response, 405, 'Only GET.\n', { allow: 'GET, HEAD', connection: 'close' });
+      respond(response, 405, 'Only GET.\n', { allow: 'GET, HEAD', connection: 'close' });
     } else {
-      answer(response, 200, await textNow(), { 'content-type': contentType });
+      respond(response, 200, await cachedText(), { 'content-type': contentType });
     }
   };
   const server = createServer(
@@ -77,7 +77,7 @@ export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> 
     },
     (request, response) => {
       handle(request, response).catch(() => {
-        if (!response.headersSent) answer(response, 500, 'The metrics could not be collected.\n');
+        if (!response.headersSent) respond(response, 500, 'The metrics could not be collected.\n');
         else response.destroy();
       });
     },

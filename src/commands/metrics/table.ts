@@ -36,13 +36,13 @@ const gaugesFor = <Name extends string, Item extends Record<Name, string | numbe
   itemsOf: (scrape: Scrape) => Iterable<Item>,
 ) => {
   const gauges = (
-    more: readonly string[],
+    extraLabels: readonly string[],
     help: string,
     seriesOf: (item: Item, scrape: Scrape) => readonly Series[],
   ): Metric => ({
     kind: 'gauge',
     help,
-    labels: [...names, ...more],
+    labels: [...names, ...extraLabels],
     collect: (scrape) =>
       [...itemsOf(scrape)].flatMap((item) =>
         seriesOf(item, scrape).map(
@@ -51,16 +51,16 @@ const gaugesFor = <Name extends string, Item extends Record<Name, string | numbe
       ),
   });
   return {
-    /** Several series for each item, which differ in `more` labels. */
+    /** Several series for each item, which differ in `extraLabels` labels. */
     gauges,
     gauge: (help: string, valueFor: (item: Item, scrape: Scrape) => number | undefined) =>
       gauges([], help, (item, scrape) => [[{}, valueFor(item, scrape)]]),
     /** Series that are 1 while something is the case, and otherwise absent. */
-    flags: (more: readonly string[], help: string, labelsOf: (item: Item) => readonly Labels[]) =>
-      gauges(more, help, (item) => labelsOf(item).map((labels) => [labels, 1])),
+    flags: (extraLabels: readonly string[], help: string, labelsOf: (item: Item) => readonly Labels[]) =>
+      gauges(extraLabels, help, (item) => labelsOf(item).map((labels) => [labels, 1])),
     stateSet: (label: string, words: readonly string[], help: string, stateOf: (item: Item) => string) => ({
       ...gauges([label], help, (item) =>
-        words.map((word) => [{ [label]: word }, Number(word === stateOf(item))]),
+        words.map((state) => [{ [label]: state }, Number(state === stateOf(item))]),
       ),
       words,
     }),
@@ -74,25 +74,25 @@ const probesOf = ({ facts }: Scrape) =>
 
 const cluster = gaugesFor([], (scrape) => [scrape]);
 const levels = gaugesFor(['level'], ({ cluster }) =>
-  cluster.levels.map((one) => ({ ...one, level: one.number })),
+  cluster.levels.map((level) => ({ ...level, level: level.number })),
 );
 const services = gaugesFor(['service'], ({ cluster }) =>
-  [...cluster.services.values()].map((one) => ({ ...one, service: one.name })),
+  [...cluster.services.values()].map((service) => ({ ...service, service: service.name })),
 );
 const quorums = gaugesFor(['service'], ({ cluster }) =>
   [...cluster.services.values()].flatMap(({ quorum }) => quorum ?? []),
 );
 const instances = gaugesFor(['service', 'node'], ({ cluster }) => cluster.instances.values());
 const nodes = gaugesFor(['node'], ({ cluster }) =>
-  [...cluster.nodes.values()].map((one) => ({ ...one, node: one.name })),
+  [...cluster.nodes.values()].map((node) => ({ ...node, node: node.name })),
 );
 const capabilities = gaugesFor(['capability'], ({ cluster }) =>
-  cluster.capabilities.map((one) => ({ ...one, capability: one.id })),
+  cluster.capabilities.map((capability) => ({ ...capability, capability: capability.id })),
 );
 const probes = gaugesFor(['service', 'node', 'check'], probesOf);
 /** Of several series with the same labels the last one counts, which here is the newest probe of an instance. */
 const newestProbes = gaugesFor(['service', 'node'], (scrape) =>
-  probesOf(scrape).toSorted((one, other) => one.last.atMs - other.last.atMs),
+  probesOf(scrape).toSorted((a, b) => a.last.atMs - b.last.atMs),
 );
 
 const seconds = (ms: number | undefined) => ms && ms / 1000;
@@ -115,8 +115,8 @@ const UNIT_RESULTS = [
   ...['resources', 'oom-kill', 'exec-condition'],
 ];
 
-const orOther = (known: readonly string[], value: string): string =>
-  known.includes(value) ? value : 'other';
+const orOther = (allowedValues: readonly string[], value: string): string =>
+  allowedValues.includes(value) ? value : 'other';
 
 const unitLabels = ({ active, result }: UnitFacts): Labels => ({
   state: orOther(UNIT_STATES, active),

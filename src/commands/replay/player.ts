@@ -1,4 +1,7 @@
-/** Plays a recording into a store: in real time or faster, step by step, or from a chosen time. */
+/**
+ * Plays a recording into a store: in real time or faster, step by step, or from a chosen time. A recording is a
+ * sequence of moments, each of which is the state of the cluster at one time. To travel is to jump to another moment.
+ */
 
 import { actsOf } from '../../history/incident/acts.ts';
 import { isTrouble } from '../../history/incident/troubled-times.ts';
@@ -32,20 +35,20 @@ export type PlayerOptions = {
 };
 
 /** The result of a jump. After `missing` and `failed`, a notice says why. `busy`: another jump is still running. */
-type Arrival = 'there' | 'missing' | 'failed' | 'busy';
+type JumpResult = 'there' | 'missing' | 'failed' | 'busy';
 
 /** The events after a moment are listed for this time, and up to this number. */
-const LATER_MS = 600_000;
-const LATER_MAX = 200;
+const UPCOMING_WINDOW_MS = 600_000;
+const UPCOMING_EVENTS_MAX = 200;
 
 /** Renumbers an event by its time, because each recording console counted its own events from 1. */
-const numbered = (event: ClusterEvent): ClusterEvent => ({
+const renumberByTime = (event: ClusterEvent): ClusterEvent => ({
   ...event,
   seq: Math.floor(event.atMs) * 1000 + (event.seq % 1000),
 });
 
 /** Returns the time just before a change. Moments have whole milliseconds. */
-const before = (changeMs: number | undefined): number | undefined =>
+const justBefore = (changeMs: number | undefined): number | undefined =>
   changeMs === undefined ? undefined : Math.ceil(changeMs) - 1;
 
 const firstTime = async (changes: AsyncGenerator<ClusterEvent>): Promise<number | undefined> =>
@@ -58,18 +61,18 @@ const wasEverHealthy = ({ events, facts }: Moment): boolean =>
   );
 
 /** Describes the first failure in this moment of something that worked before, preferring a root cause. */
-const firstChange = (moment: Moment): string => {
+const firstFailureText = (moment: Moment): string => {
   const { changes, cluster } = moment;
   // A node that stops answering is briefly unknown before it is down, so a change from unknown may be a new failure.
   const wasHealthy = wasEverHealthy(moment);
-  const broken = changes
+  const failures = changes
     .filter(({ subject, from = 'unknown', to }) => {
       return subject.kind !== 'cluster' && (wasHealthy || from !== 'unknown') && isTrouble(to);
     })
     .toReversed();
-  const isToBlame = (change: ClusterEvent): boolean =>
+  const isRootCause = (change: ClusterEvent): boolean =>
     cluster.causes.some(({ subjects }) => subjects.map(subjectName).includes(eventSubject(change)));
-  const first = broken.find(isToBlame) ?? broken[0];
+  const first = failures.find(isRootCause) ?? failures[0];
   return first === undefined
     ? 'the fault is older than the recording'
     : `${eventSubject(first)} changed first: ${first.to}, ${first.reason}`;
@@ -81,8 +84,8 @@ const firstChange = (moment: Moment): string => {
  */
 export const endNotices = (store: AppStore): (() => void) => {
   let timer: NodeJS.Timeout | undefined;
-  const unsubscribe = store.subscribe(({ ui: { notice } }, before) => {
-    if (notice === before.ui.notice) return;
+  const unsubscribe = store.subscribe(({ ui: { notice } }, previous) => {
+    if (notice === previous.ui.notice) return;
     clearTimeout(timer);
     if (notice === undefined) return;
     timer = setTimeout(() => store.dispatch({ kind: 'notice-over', notice }), NOTICE_MS);
@@ -96,92 +99,116 @@ export const endNotices = (store: AppStore): (() => void) => {
 };
 
 export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions) => {
-  let playing = new AbortController();
+  let playback = new AbortController();
 
   const showNotice = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
-  const show = (moment: Moment, isHeld: boolean): void =>
-    store.dispatch({ kind: 'moment', moment: { ...moment, events: moment.events.map(numbered) }, isHeld });
+  const show = (moment: Moment, isPaused: boolean): void =>
+    store.dispatch({
+      kind: 'moment',
+      moment: { ...moment, events: moment.events.map(renumberByTime) },
+      isHeld: isPaused,
+    });
   /** The later events are read after the moment is on the screen. */
-  const showLater = async (recording: Recording, { nowMs }: Moment, signal: AbortSignal): Promise<void> => {
+  const showUpcomingEvents = async (
+    recording: Recording,
+    { nowMs }: Moment,
+    signal: AbortSignal,
+  ): Promise<void> => {
     const events: ClusterEvent[] = [];
-    for await (const change of recording.changes({ fromMs: nowMs + 1, toMs: nowMs + LATER_MS })) {
-      events.unshift(numbered(change));
-      if (events.length === LATER_MAX || signal.aborted) break;
+    for await (const change of recording.changes({ fromMs: nowMs + 1, toMs: nowMs + UPCOMING_WINDOW_MS })) {
+      events.unshift(renumberByTime(change));
+      if (events.length === UPCOMING_EVENTS_MAX || signal.aborted) break;
     }
     // The last moment of this period also has the results of the actions within it.
-    const last = signal.aborted ? undefined : await recording.at(events[0]?.atMs ?? nowMs + LATER_MS);
+    const last = signal.aborted
+      ? undefined
+      : await recording.at(events[0]?.atMs ?? nowMs + UPCOMING_WINDOW_MS);
     const rollouts = last?.rollouts ?? [];
-    const acts = actsOf([], actionsOf(rollouts), rollouts).filter(({ atMs }) => atMs > nowMs);
-    if (!signal.aborted && isHeld()) store.dispatch({ kind: 'later', events, acts });
+    const actions = actsOf([], actionsOf(rollouts), rollouts).filter(({ atMs }) => atMs > nowMs);
+    if (!signal.aborted && isPaused()) store.dispatch({ kind: 'later', events, acts: actions });
   };
   /** Warns when the wanted time was not recorded, because the last moment before it may be outdated. */
   const warnOfGap = (moment: Moment, wantedMs: number): void => {
     if (wantedMs - moment.nowMs <= GAP_MS) return;
-    const [wanted, found] = [wantedMs, moment.nowMs].map((atMs) => formatDateTime(atMs, moment.timeZone));
-    showNotice(`nothing was recorded at ${wanted}; this is ${found}`);
+    const [wantedTime, foundTime] = [wantedMs, moment.nowMs].map((atMs) =>
+      formatDateTime(atMs, moment.timeZone),
+    );
+    showNotice(`nothing was recorded at ${wantedTime}; this is ${foundTime}`);
   };
-  const isHeld = (): boolean => store.getState().held !== undefined;
+  const isPaused = (): boolean => store.getState().held !== undefined;
 
   /** Resolves when the operator resumes the playback. */
-  const continued = (signal: AbortSignal): Promise<void> =>
+  const untilResumed = (signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const end = (): void => {
         unsubscribe();
         resolve();
       };
       const unsubscribe = store.subscribe(() => {
-        if (!isHeld()) end();
+        if (!isPaused()) end();
       });
       signal.addEventListener('abort', end, { once: true });
     });
 
+  /** Shows a moment at `dueMs`, or after the operator's pause. Resolves with that time, or with undefined if aborted. */
+  const showWhenDue = async (
+    moment: Moment,
+    dueMs: number,
+    signal: AbortSignal,
+  ): Promise<number | undefined> => {
+    await pause(Math.max(0, dueMs - clock.monotonic()), signal);
+    if (signal.aborted) return undefined;
+    const wasPaused = isPaused();
+    if (wasPaused) await untilResumed(signal);
+    if (signal.aborted) return undefined;
+    show(moment, false);
+    return wasPaused ? clock.monotonic() : dueMs;
+  };
+
   const playAfter = async (recording: Recording, atMs: number, signal: AbortSignal): Promise<void> => {
     // The following moments are read only when playback resumes, because most operators jump again instead.
-    if (isHeld()) await continued(signal);
-    let [shownMs, shownAt] = [atMs, clock.monotonic()];
+    if (isPaused()) await untilResumed(signal);
+    // `recordedMs` is on the recording's clock, and `displayedAtMs` on this process's monotonic clock.
+    let last = { recordedMs: atMs, displayedAtMs: clock.monotonic() };
     for await (const moment of recording.moments({ fromMs: atMs + 1 })) {
-      const waitMs = Math.min(GAP_MS, Math.max(0, moment.nowMs - shownMs)) / speed;
-      const dueAt = shownAt + waitMs;
-      await pause(Math.max(0, dueAt - clock.monotonic()), signal);
-      if (signal.aborted) return;
-      const wasHeld = isHeld();
-      if (wasHeld) await continued(signal);
-      if (signal.aborted) return;
-      show(moment, false);
-      [shownMs, shownAt] = [moment.nowMs, wasHeld ? clock.monotonic() : dueAt];
+      const waitMs = Math.min(GAP_MS, Math.max(0, moment.nowMs - last.recordedMs)) / speed;
+      const displayedAtMs = await showWhenDue(moment, last.displayedAtMs + waitMs, signal);
+      if (displayedAtMs === undefined) return;
+      last = { recordedMs: moment.nowMs, displayedAtMs };
     }
     if (signal.aborted) return;
     if (toNow === undefined) showNotice('the recording ends here');
     else toNow();
   };
 
-  const playFrom = (recording: Recording, from: Moment, isStep: boolean): void => {
-    playing.abort();
-    playing = new AbortController();
-    const { signal } = playing;
-    show(from, isStep);
-    if (isStep) void showLater(recording, from, signal);
+  const playFrom = (recording: Recording, from: Moment, startsPaused: boolean): void => {
+    playback.abort();
+    playback = new AbortController();
+    const { signal } = playback;
+    show(from, startsPaused);
+    if (startsPaused) void showUpcomingEvents(recording, from, signal);
     playAfter(recording, from.nowMs, signal).catch((error: unknown) => {
       if (!signal.aborted) showNotice(`the rest of the recording cannot be read: ${reasonIn(error)}`);
     });
   };
 
-  const timeOf = async (recording: Recording, to: Destination): Promise<number | undefined> => {
+  const destinationMs = async (recording: Recording, to: Destination): Promise<number | undefined> => {
     const { nowMs, held, timeZone } = store.getState();
-    const shownMs = held?.nowMs ?? nowMs;
-    if (to === 'change-before') return before(await firstTime(recording.changesBack(shownMs)));
-    if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(shownMs) + 1 }));
+    const displayedMs = held?.nowMs ?? nowMs;
+    if (to === 'change-before') return justBefore(await firstTime(recording.changesBack(displayedMs)));
+    if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(displayedMs) + 1 }));
     // A replay starts before the incident, so the last incident is used if there is none at the current time.
     if (to === 'beginning')
       return (
-        (await troubleAt(recording, shownMs)).fromMs ?? (await troubleAt(recording, recording.toMs)).fromMs
+        (await troubleAt(recording, displayedMs)).fromMs ??
+        (await troubleAt(recording, recording.toMs)).fromMs
       );
     if (to === 'now') return recording.toMs;
-    if ('beforeMs' in to) return before(to.beforeMs);
+    if ('beforeMs' in to) return justBefore(to.beforeMs);
     return lastTimeOfDay(to.ofDayMs, recording, timeZone);
   };
 
-  const missing = (recording: Recording, to: Destination): string => {
+  const notFoundText = (recording: Recording, to: Destination): string => {
     if (to === 'change-before') return 'nothing had changed before this';
     if (to === 'change-after') return 'nothing changes after this';
     if (to === 'beginning') return 'nothing was wrong, as far as it was recorded';
@@ -190,15 +217,15 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     return `not recorded: the recording covers ${from} to ${until}`;
   };
 
-  const travelIn = async (recording: Recording, to: Destination): Promise<Arrival> => {
-    const atMs = await timeOf(recording, to);
+  const travelIn = async (recording: Recording, to: Destination): Promise<JumpResult> => {
+    const atMs = await destinationMs(recording, to);
     const moment = atMs === undefined ? undefined : await recording.at(atMs);
     if (moment === undefined || atMs === undefined) {
-      showNotice(missing(recording, to));
+      showNotice(notFoundText(recording, to));
       return 'missing';
     }
     playFrom(recording, moment, true);
-    if (to === 'beginning') showNotice(firstChange(moment));
+    if (to === 'beginning') showNotice(firstFailureText(moment));
     warnOfGap(moment, atMs);
     return 'there';
   };
@@ -206,7 +233,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
   /** Only one jump runs at a time, because a key that is held down would otherwise start many. */
   let isTravelling = false;
   /** Jumps to another moment and pauses there. */
-  const travel = async (to: Destination): Promise<Arrival> => {
+  const travel = async (to: Destination): Promise<JumpResult> => {
     if (isTravelling) return 'busy';
     isTravelling = true;
     try {
@@ -237,7 +264,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     },
     stop: () => {
       stopNotices();
-      playing.abort();
+      playback.abort();
     },
   };
 };

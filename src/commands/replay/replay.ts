@@ -1,4 +1,4 @@
-/** `plasmatop replay`: the console on a recording. Nothing is asked of the nodes, and nothing can be changed. */
+/** `plasmatop replay`: the console on a recording. No node is contacted, and nothing can be changed. */
 
 import { resolve } from 'node:path';
 import type { Config } from '../../config/types.ts';
@@ -9,8 +9,8 @@ import { file, opening, speed } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
-const configOf = (own: Config, { topology, inventory }: Moment): Config => {
-  const { prometheus: _, isFleet: _isFleet, needsDiscovery: _needsDiscovery, ...config } = own;
+const replayConfig = (localConfig: Config, { topology, inventory }: Moment): Config => {
+  const { prometheus: _, isFleet: _isFleet, needsDiscovery: _needsDiscovery, ...config } = localConfig;
   return {
     ...config,
     topology,
@@ -24,11 +24,13 @@ const configOf = (own: Config, { topology, inventory }: Moment): Config => {
 };
 
 /** A recording from another host needs no configuration here. */
-const loadOwn = (context: CommandContext): Config => {
-  const own = tryConfig(context);
-  const isNeeded = context.flags.config !== undefined || context.words.length === 0;
+const loadLocalConfig = (context: CommandContext): Config => {
+  const firstAttempt = tryConfig(context);
+  const needsConfig = context.flags.config !== undefined || context.words.length === 0;
   const loaded =
-    own.ok || isNeeded ? own : tryConfig({ ...context, flags: { ...context.flags, nodes: 'localhost' } });
+    firstAttempt.ok || needsConfig
+      ? firstAttempt
+      : tryConfig({ ...context, flags: { ...context.flags, nodes: 'localhost' } });
   if (!loaded.ok) throw wrongConfig(loaded.problems);
   return loaded.config;
 };
@@ -42,7 +44,7 @@ type Playback = {
 
 /** Shows a recording until the operator quits, and returns the exit code. Throws a `Refusal` if it cannot be read. */
 export const replay = async (
-  own: Config,
+  localConfig: Config,
   context: CommandContext,
   { path, speed, skipMs }: Playback,
 ): Promise<number> => {
@@ -52,11 +54,11 @@ export const replay = async (
     const remedy = 'An open console records automatically; for another recording, name a file or directory';
     throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
   });
-  const first =
+  const firstMoment =
     skipMs === undefined
       ? (await recording.moments().next()).value
       : await recording.at(recording.fromMs + skipMs);
-  if (first === undefined) {
+  if (firstMoment === undefined) {
     const reason = recording.problems[0] ?? 'the recording is empty';
     throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
   }
@@ -64,9 +66,9 @@ export const replay = async (
     import('../console/console.ts'),
     import('./player.ts'),
   ]);
-  return runConsole(configOf(own, first), 'past', context, ({ store }) => {
+  return runConsole(replayConfig(localConfig, firstMoment), 'past', context, ({ store }) => {
     const player = createPlayer({ open: async () => recording, store, clock, speed });
-    player.play(recording, first);
+    player.play(recording, firstMoment);
     return { travel: player.onTravel, stop: player.stop };
   });
 };
@@ -84,8 +86,8 @@ export const command = defineCommand({
   ],
   run: async (context) => {
     const { speed = 1 } = context.flags;
-    const own = loadOwn(context);
-    const path = resolve(context.cwd, context.words[0] ?? own.record.directory);
-    return replay(own, context, { path, speed });
+    const localConfig = loadLocalConfig(context);
+    const path = resolve(context.cwd, context.words[0] ?? localConfig.record.directory);
+    return replay(localConfig, context, { path, speed });
   },
 });

@@ -19,8 +19,12 @@ export const replayWebSite = async (context: CommandContext, speed: number): Pro
       await writeFile(join(path, name), contents, 'base64');
     const config = join(path, 'plasmatop.yaml');
     await writeFile(config, 'cluster: demo\nnodes: [localhost]\n', { mode: 0o600 });
-    const playing = { ...context, flags: { ...context.flags, config } };
-    return await replay({ ...readConfig(playing), hint: HINT }, playing, { path, speed, skipMs: SKIP_MS });
+    const replayContext = { ...context, flags: { ...context.flags, config } };
+    return await replay({ ...readConfig(replayContext), hint: HINT }, replayContext, {
+      path,
+      speed,
+      skipMs: SKIP_MS,
+    });
   } finally {
     await rm(path, { recursive: true, force: true });
   }

@@ -23,21 +23,21 @@ const collectSince = async (
   fromMs: number,
   context: CommandContext,
 ): Promise<ReadonlyMap<NodeName, ViewData>> => {
-  const answers = new Map<NodeName, ViewData>();
-  if (names.length === 0) return answers;
+  const dataByNode = new Map<NodeName, ViewData>();
+  if (names.length === 0) return dataByNode;
   const links = openLinks(config, context);
   const { clock, stopped: signal } = context;
-  const asks = nodeCollectors(config, links?.link, { clock, isOnce: true, also: [collector] })
+  const reads = nodeCollectors(config, links?.link, { clock, isOnce: true, also: [collector] })
     .filter(({ node }) => names.includes(node.name))
     .map(async ({ node, snapshot, collectors }) => {
       // The snapshot shows whether the node's clock is right.
       if (!(await snapshot({ timeoutMs: firstDataMs(config), signal })).ok) return;
       const request = { withinMs: clock.now() - fromMs };
-      const answer = await collectors.find(({ name }) => name === collector)?.ask(signal, request);
-      if (answer?.kind === 'view') answers.set(node.name, answer.data);
+      const result = await collectors.find(({ name }) => name === collector)?.ask(signal, request);
+      if (result?.kind === 'view') dataByNode.set(node.name, result.data);
     });
-  await Promise.all(asks).finally(() => links?.close());
-  return answers;
+  await Promise.all(reads).finally(() => links?.close());
+  return dataByNode;
 };
 
 const MINUTE_MS = 60_000;
@@ -51,20 +51,21 @@ export const readUnrecorded = async (
 ): Promise<Unrecorded> => {
   const { nodes } = config.inventory;
   const isRecorded = (atMs: number): boolean => recording?.covers(atMs) === true;
-  const length = Math.floor((context.clock.now() - fromMs) / MINUTE_MS);
-  const minutes = Array.from({ length }, (_, index) => fromMs + index * MINUTE_MS);
-  const names = length > 0 && minutes.every(isRecorded) ? [] : nodes.map(({ name }) => name);
-  const answers = await collectSince(config, names, 'journal', fromMs, context);
+  const minuteCount = Math.floor((context.clock.now() - fromMs) / MINUTE_MS);
+  const minutes = Array.from({ length: minuteCount }, (_, index) => fromMs + index * MINUTE_MS);
+  // No node is contacted if the recording covers every minute.
+  const names = minuteCount > 0 && minutes.every(isRecorded) ? [] : nodes.map(({ name }) => name);
+  const dataByNode = await collectSince(config, names, 'journal', fromMs, context);
   const events = nodes
     .flatMap((node) => {
-      const { records = [], snapshot } = answers.get(node.name)?.journal ?? {};
+      const { records = [], snapshot } = dataByNode.get(node.name)?.journal ?? {};
       return unitEvents(records, { node, services: config.topology.services, clock: snapshot });
     })
     .filter(({ atMs }) => atMs >= fromMs && !isRecorded(atMs))
     .toSorted((a, b) => a.atMs - b.atMs);
   return {
     events: events.some(({ to }) => to !== 'ok') ? events : [],
-    unreadable: names.filter((name) => !answers.has(name)),
+    unreadable: names.filter((name) => !dataByNode.has(name)),
   };
 };
 
@@ -77,7 +78,7 @@ export const readManualActs = async (
 ): Promise<readonly Act[]> => {
   const names = incidents.flatMap(({ faults }) => faults.flatMap(({ nodes }) => nodes));
   const fromMs = Math.min(...incidents.map((incident) => actionWindow(incident).fromMs));
-  const answers = await collectSince(config, names, 'sudo-log', fromMs, context);
-  const commands = config.inventory.nodes.flatMap(({ name }) => answers.get(name)?.sudoActs ?? []);
+  const dataByNode = await collectSince(config, names, 'sudo-log', fromMs, context);
+  const commands = config.inventory.nodes.flatMap(({ name }) => dataByNode.get(name)?.sudoActs ?? []);
   return asActs(manualActs(commands, audit), (node) => topologyAt(config, node));
 };

@@ -1,9 +1,13 @@
-/** `plasmatop report`: writes the first draft of a post-mortem from the recording, the audit log and the nodes' journals. */
+/**
+ * `plasmatop report`: writes the first draft of a post-mortem from the recording, the audit log and the nodes'
+ * journals.
+ */
 
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type AuditEntry, isOfCluster } from '../../act/audit/model.ts';
 import { readWholeAudit } from '../../act/audit-file/read.ts';
+import type { Config } from '../../config/types.ts';
 import { chainOf } from '../../diagnose/clues/evidence.ts';
 import { type Act, actsOf, uniqueActs } from '../../history/incident/acts.ts';
 import { faultFindings, SPREAD_MS } from '../../history/incident/findings.ts';
@@ -23,28 +27,31 @@ import { tryConfig } from '../load-config.ts';
 import { readManualActs, readUnrecorded } from './journals.ts';
 
 /** This much of the recording is read after an incident, because a reboot shows only when ssh has reconnected. */
-const AFTER_MS = 30_000;
+const READ_AFTER_INCIDENT_MS = 30_000;
 /** The log line and the clues of a finding arrive within this time after its headline. */
 const CLUES_MS = 5000;
 const DAY_MS = 86_400_000;
 
-/** Judges the recording again for each incident that ended after `sinceMs`, and collects the actions recorded with them. */
+/**
+ * Evaluates the recording again for each incident that ended after `sinceMs`, and collects the actions recorded with
+ * them.
+ */
 const readIncidents = async (recording: Recording, sinceMs: number) => {
-  const times = (await troublesIn(recording)).filter(({ toMs = Infinity }) => toMs >= sinceMs);
+  const periods = (await troublesIn(recording)).filter(({ toMs = Infinity }) => toMs >= sinceMs);
   const incidents: Incident[] = [];
-  let acts: readonly Act[] = [];
-  for (const [index, { fromMs, toMs = recording.toMs }] of times.entries()) {
+  let actions: readonly Act[] = [];
+  for (const [index, { fromMs, toMs = recording.toMs }] of periods.entries()) {
     const { add, finish } = createIncident();
-    const nextMs = times[index + 1]?.fromMs ?? Infinity;
-    const range = { fromMs: fromMs - SPREAD_MS, toMs: Math.min(toMs + AFTER_MS, nextMs - 1) };
+    const nextMs = periods[index + 1]?.fromMs ?? Infinity;
+    const range = { fromMs: fromMs - SPREAD_MS, toMs: Math.min(toMs + READ_AFTER_INCIDENT_MS, nextMs - 1) };
     for await (const { cluster, rollouts } of recording.moments(range)) {
       add(cluster);
-      acts = uniqueActs([...acts, ...actsOf([], actionsOf(rollouts), rollouts)]);
+      actions = uniqueActs([...actions, ...actsOf([], actionsOf(rollouts), rollouts)]);
     }
     const incident = finish();
     if (incident !== undefined) incidents.push(incident);
   }
-  return { incidents, acts };
+  return { incidents, actions };
 };
 
 /** Adds the evidence of the worst moment, and pictures of the console at the start, that moment and the recovery. */
@@ -98,8 +105,8 @@ const noIncidentText = (sinceMs: number, recording: Recording | undefined, hasJo
   const [from, to] = [Math.max(sinceMs, recording.fromMs), recording.toMs].map((atMs) =>
     formatDateTime(atMs, localZone(atMs)),
   );
-  const rest = hasJournals ? ', and the journals of the nodes show no failure at other times' : '';
-  return `nothing was wrong in the recording from ${from} to ${to}${rest}`;
+  const journalsText = hasJournals ? ', and the journals of the nodes show no failure at other times' : '';
+  return `nothing was wrong in the recording from ${from} to ${to}${journalsText}`;
 };
 
 const NO_SOURCE_REMEDY =
@@ -111,9 +118,20 @@ const flags = {
   ...nodes,
 };
 
-const report = async (context: CommandContext<typeof flags>): Promise<number> => {
-  const { stderr, clock, cwd } = context;
-  const sinceMs = context.flags.since?.(clock.now()) ?? clock.now() - DAY_MS;
+/** The sources from which the report is made. */
+type Sources = {
+  readonly config: Config | undefined;
+  /** The same configuration, but only if its nodes may be contacted. */
+  readonly liveConfig: Config | undefined;
+  readonly recording: Recording | undefined;
+  /** The journal events of the times that the recording does not cover. */
+  readonly unrecorded: Awaited<ReturnType<typeof readUnrecorded>> | undefined;
+  readonly unreadableNodes: readonly string[];
+};
+
+/** Opens the recording, and reads the journals. Throws a `Refusal` if neither is available. */
+const openSources = async (sinceMs: number, context: CommandContext): Promise<Sources> => {
+  const { clock, cwd } = context;
   const [namedPath] = context.words;
   // A named recording may come from another host, so it needs no configuration, and no node is contacted for it.
   const loaded = tryConfig(context);
@@ -121,32 +139,49 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const config = loaded.ok ? loaded.config : undefined;
   const liveConfig = namedPath === undefined ? config : undefined;
   const path = liveConfig?.record.directory ?? resolve(cwd, namedPath ?? '');
-  const opened = await openRecording([path], { nowMs: clock.now() }).catch(reasonIn);
-  const recording = typeof opened === 'string' ? undefined : opened;
+  const recordingOrError = await openRecording([path], { nowMs: clock.now() }).catch(reasonIn);
+  const recording = typeof recordingOrError === 'string' ? undefined : recordingOrError;
   const unrecorded = liveConfig && (await readUnrecorded(liveConfig, sinceMs, recording, context));
-  const unreadable = unrecorded?.unreadable ?? [];
-  if (recording === undefined && unreadable.length === (liveConfig?.inventory.nodes.length ?? 0)) {
+  const unreadableNodes = unrecorded?.unreadable ?? [];
+  if (recording === undefined && unreadableNodes.length === (liveConfig?.inventory.nodes.length ?? 0)) {
     throw refusal(
-      `no recording can be read: ${opened}`,
+      `no recording can be read: ${recordingOrError}`,
       liveConfig ? NO_SOURCE_REMEDY : '',
       exitCode.noInput,
     );
   }
 
+  return { config, liveConfig, recording, unrecorded, unreadableNodes };
+};
+
+/** Describes each recorded incident, with the actions from the recording, the audit log and the nodes' sudo logs. */
+const incidentReports = async (
+  { config, liveConfig, recording }: Sources,
+  sinceMs: number,
+  context: CommandContext,
+): Promise<readonly IncidentReport[]> => {
+  if (recording === undefined) return [];
+  const { incidents, actions: recordedActions } = await readIncidents(recording, sinceMs);
+  const audit = config ? await readAudit(config.audit.file, recording) : [];
+  const manualActions = liveConfig ? await readManualActs(liveConfig, incidents, audit, context) : [];
+  const actions = uniqueActs([...recordedActions, ...actsOf(audit, [], []), ...manualActions]);
   const reports: IncidentReport[] = [];
-  if (recording !== undefined) {
-    const { incidents, acts: recordedActs } = await readIncidents(recording, sinceMs);
-    const audit = config ? await readAudit(config.audit.file, recording) : [];
-    const manual = liveConfig ? await readManualActs(liveConfig, incidents, audit, context) : [];
-    const acts = uniqueActs([...recordedActs, ...actsOf(audit, [], []), ...manual]);
-    for (const incident of incidents) reports.push(await illustrate(withActs(incident, acts), recording));
-    for (const problem of recording.problems) stderr.write(`plasmatop: ${problem}\n`);
-  }
+  for (const incident of incidents) reports.push(await illustrate(withActs(incident, actions), recording));
+  for (const problem of recording.problems) context.stderr.write(`plasmatop: ${problem}\n`);
+  return reports;
+};
+
+const report = async (context: CommandContext<typeof flags>): Promise<number> => {
+  const { stderr, clock, cwd } = context;
+  const sinceMs = context.flags.since?.(clock.now()) ?? clock.now() - DAY_MS;
+  const sources = await openSources(sinceMs, context);
+  const { config, liveConfig, recording, unrecorded, unreadableNodes } = sources;
+  const reports = await incidentReports(sources, sinceMs, context);
 
   const firstMs = reports[0]?.incident.fromMs ?? unrecorded?.events[0]?.atMs;
   if (firstMs === undefined) {
-    if (unreadable.length > 0)
-      stderr.write(`plasmatop: the journal of ${sentenceList(unreadable)} cannot be read\n`);
+    if (unreadableNodes.length > 0)
+      stderr.write(`plasmatop: the journal of ${sentenceList(unreadableNodes)} cannot be read\n`);
     stderr.write(`plasmatop: ${noIncidentText(sinceMs, recording, liveConfig !== undefined)}\n`);
     return exitCode.ok;
   }

@@ -12,7 +12,7 @@ import { type CommandContext, exitCode, refusal } from '../command.ts';
 import { section, VERDICT_EXITS } from './output.ts';
 
 /** The text lists at most this many nodes, and counts the rest. */
-const NODES_SHOWN = 50;
+const MAX_LISTED_NODES = 50;
 
 const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
   const rows = fleetRows(fleet, topology);
@@ -20,7 +20,7 @@ const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
     [name, verdict, total - down - starting - unknown, down, starting, unknown].map(String),
   );
   const nodes = rows
-    .slice(0, NODES_SHOWN)
+    .slice(0, MAX_LISTED_NODES)
     .map(({ node, group, words }) => [`  ${node}`, group || '-', words]);
   return [
     `${cluster}: ${fleet.sentence}`,
@@ -32,7 +32,7 @@ const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
       fleet.causes.map(({ sentence }) => `  ${sentence}`),
     ),
     ...section('Not healthy', alignColumns(nodes)),
-    ...(rows.length > NODES_SHOWN ? [`  and ${rows.length - NODES_SHOWN} more nodes`] : []),
+    ...(rows.length > MAX_LISTED_NODES ? [`  and ${rows.length - MAX_LISTED_NODES} more nodes`] : []),
     '',
   ].join('\n');
 };

@@ -35,9 +35,9 @@ const pathJson = (cluster: Cluster) => {
   const path = requestPath(cluster);
   return {
     ...pick(path, 'state', 'sentence', 'diesAt', 'behind', 'meanwhile'),
-    hops: path.hops.map((one) => ({
-      ...pick(one.hop, 'from', 'to', 'kind', 'label'),
-      ...pick(one, 'state', 'why', 'reached'),
+    hops: path.hops.map((hopState) => ({
+      ...pick(hopState.hop, 'from', 'to', 'kind', 'label'),
+      ...pick(hopState, 'state', 'why', 'reached'),
     })),
   };
 };
@@ -48,10 +48,10 @@ const causeJson = (cause: Finding, cluster: Cluster) => ({
   why: causeText(cause),
   grade: gradeOf(cause),
   clues: cluesOf(cause, cluster),
-  chain: chainOf(cluster, cause).map((link) => ({
-    subject: evidenceName(link),
-    evidence: link.words,
-    basis: link.basis,
+  chain: chainOf(cluster, cause).map((step) => ({
+    subject: evidenceName(step),
+    evidence: step.words,
+    basis: step.basis,
   })),
   causedBy: cause.causedBy.map(({ id }) => id),
   suspects: cause.suspects,

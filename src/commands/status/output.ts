@@ -50,11 +50,11 @@ export const section = (heading: string, lines: readonly string[]): readonly str
  * not fully work.
  */
 const impactLines = (cluster: Cluster): readonly string[] => {
-  const affected = cluster.capabilities.filter(({ state }) => state !== 'works');
+  const affectedCapabilities = cluster.capabilities.filter(({ state }) => state !== 'works');
   // If every capability is unknown, the lines would all be the same.
   const hasNoData = cluster.capabilities.every(({ state }) => state === 'unknown');
-  if (affected.length === 0 || hasNoData) return [];
-  const rows = affected.map(({ title, state, causes, mitigation }) => [
+  if (affectedCapabilities.length === 0 || hasNoData) return [];
+  const rows = affectedCapabilities.map(({ title, state, causes, mitigation }) => [
     `  ${title}`,
     capabilityWord(state),
     `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  ${mitigation}.`}`,
@@ -73,7 +73,7 @@ const diagnosticsLines = (cluster: Cluster, { subjects, explains }: Finding): re
     instance === undefined || !unitDiagnosticsOf(instance, cluster)?.sockets
       ? []
       : diagnosticsRows(instance, cluster);
-  const rows = diagnostics.map(([label, answer]) => [`      ${label}`, answer]);
+  const rows = diagnostics.map(([label, value]) => [`      ${label}`, value]);
   return rows.length === 0 ? [] : [`    diagnostics of ${instance?.id}`, ...alignColumns(rows)];
 };
 
@@ -82,16 +82,18 @@ const causeLines = (cluster: Cluster): readonly string[] => {
   const lines = causes.flatMap((cause) => {
     const { changed, where } = cause;
     const age = formatAge(atMs - (changed.fromMs + changed.toMs) / 2);
-    const began = isAgeUnknown(cause, facts)
+    const startText = isAgeUnknown(cause, facts)
       ? 'start time unknown'
       : `began ${age} ago, ± ${uncertaintySeconds(changed)} s`;
-    const affected = byService(cause.explains).join(', ');
+    const affectedText = byService(cause.explains).join(', ');
     const chain = chainOf(cluster, cause).map(evidenceText).join(' <- ');
     return [
-      `  ${where}: ${causeText(cause)}, ${began}`,
+      `  ${where}: ${causeText(cause)}, ${startText}`,
       ...(cause.log === undefined ? [] : [`    log: ${cause.log}`]),
       ...cluesOf(cause, cluster).map(({ label, text }) => `    ${label}: ${text}`),
-      ...(affected === '' ? [] : [`    affects ${plural(cause.explains.length, 'instance')}: ${affected}`]),
+      ...(affectedText === ''
+        ? []
+        : [`    affects ${plural(cause.explains.length, 'instance')}: ${affectedText}`]),
       ...(chain === '' ? [] : [`    symptom to cause: ${chain}`]),
       ...diagnosticsLines(cluster, cause),
     ];
@@ -104,15 +106,18 @@ const causeLines = (cluster: Cluster): readonly string[] => {
   return [...section('Causes', lines), ...section('Warnings and notes', notes)];
 };
 
+const durationText = (expectedMs: number | undefined): string =>
+  expectedMs ? `about ${Math.ceil(expectedMs / 1000)} s` : '-';
+
 /**
  * Returns the next steps in order, each with its number, text, duration and reason, and below an action its command.
  */
-const nextLines = (cluster: Cluster): readonly string[] => {
+const nextStepLines = (cluster: Cluster): readonly string[] => {
   const steps = plannedSteps(cluster);
   const rows = steps.map(({ action, words, why, expectedMs, lastResort }, index) => [
     `  ${index + 1}`,
     words,
-    action === undefined ? 'manual' : expectedMs ? `about ${Math.ceil(expectedMs / 1000)} s` : '-',
+    action === undefined ? 'manual' : durationText(expectedMs),
     lastResort ? `${why}; last resort` : why,
   ]);
   const lines = alignColumns(rows).flatMap((line, index) => {
@@ -132,78 +137,97 @@ const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
 };
 
 const blindSpotLines = (cluster: Cluster): readonly string[] => {
-  const all = [...cluster.nodes.keys()].flatMap((node) =>
+  const spots = [...cluster.nodes.keys()].flatMap((node) =>
     blindSpotsOn(cluster, node).map((spot) => ({ node, ...spot })),
   );
-  const lines = [...Map.groupBy(all, ({ words, remedy }) => `${words}\n${remedy}`).values()].flatMap(
-    (same) => [`  ${listNodes(same.map(({ node }) => node))}  ${same[0]?.words}`, `    ${same[0]?.remedy}`],
+  const lines = [...Map.groupBy(spots, ({ words, remedy }) => `${words}\n${remedy}`).values()].flatMap(
+    (group) => [
+      `  ${listNodes(group.map(({ node }) => node))}  ${group[0]?.words}`,
+      `    ${group[0]?.remedy}`,
+    ],
   );
   return section('Blind spots', lines);
 };
+
+const headlineLines = (cluster: Cluster, zone: TimeZone): readonly string[] => {
+  const { headline, inventory } = cluster;
+  const clues = headlineClues(cluster);
+  const hasLikelyChange = blamesChange(cluster, clues.slice(0, 2));
+  const lines = [
+    ...(headline.here === undefined ? [] : [headline.here]),
+    `${inventory.cluster}: ${wholeSentence(headline, hasLikelyChange)}`,
+  ];
+  if (headline.users) lines.push(`  users  ${headline.users}`);
+  if (headline.depth) lines.push(`  limits ${headline.depth}`);
+  if (headline.cause) lines.push(`  ${(headline.causeLabel ?? 'note').padEnd(6)} ${headline.cause}`);
+  if (cluster.warnings.length > 0 || hasLikelyChange)
+    lines.push(...clues.map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
+  lines.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));
+  if (headline.remedy) lines.push(`  next   ${headline.remedy}`);
+  return lines;
+};
+
+/** A larger cluster gets no columns for its nodes. */
+const MAX_NODE_COLUMNS = 12;
+
+/** One row for each service. Healthy system services are folded into one last row. */
+const serviceTable = (cluster: Cluster): readonly string[] => {
+  const { inventory, topology } = cluster;
+  const nodes = inventory.nodes.length <= MAX_NODE_COLUMNS ? inventory.nodes : [];
+  const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
+  const foldedServices = new Set(topology.services.filter(isFolded).map(({ name }) => name));
+  for (const service of cluster.services.values()) {
+    if (service.verdict === 'ok' && foldedServices.has(service.name)) continue;
+    foldedServices.delete(service.name);
+    const cells = nodes.map((node) => {
+      const instance = cluster.instances.get(`${service.name}@${node.name}`);
+      return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
+    });
+    const caveat =
+      service.verdict === 'ok' &&
+      isPortOnly(serviceByName(topology, service.name)) &&
+      'only its port is checked';
+    const reason = [reasonText(service.reason), caveat].filter(Boolean).join('; ');
+    rows.push([service.name, service.verdict, reason || '-', ...cells]);
+  }
+  if (foldedServices.size > 0) rows.push(['(system)', 'ok', plural(foldedServices.size, 'unit')]);
+  return alignColumns(rows);
+};
+
+const sshProblemLines = ({ nodes }: Cluster): readonly string[] =>
+  [...nodes.values()].flatMap(({ name, link }) => {
+    if (link.state === 'failed') return [`  ${name}  ${link.failure.detail}\n    ${link.failure.remedy}`];
+    return link.state === 'connecting' ? [`  ${name}  not connected in time`] : [];
+  });
 
 /**
  * The whole state in lines without colour or escape codes: the headline, a row per service with a column per node, then
  * impact, causes, failures and next steps.
  */
 export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
-  const { headline, inventory, topology, facts } = cluster;
-  const clues = headlineClues(cluster);
-  const hasLikelyChange = blamesChange(cluster, clues.slice(0, 2));
-  const head = [
-    ...(headline.here === undefined ? [] : [headline.here]),
-    `${inventory.cluster}: ${wholeSentence(headline, hasLikelyChange)}`,
-  ];
-  if (headline.users) head.push(`  users  ${headline.users}`);
-  if (headline.depth) head.push(`  limits ${headline.depth}`);
-  if (headline.cause) head.push(`  ${(headline.causeLabel ?? 'note').padEnd(6)} ${headline.cause}`);
-  if (cluster.warnings.length > 0 || hasLikelyChange)
-    head.push(...clues.map(({ label, text }) => `  ${label.padEnd(6)} ${text}`));
-  head.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));
-  if (headline.remedy) head.push(`  next   ${headline.remedy}`);
-  const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
-  const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
-  const folded = new Set(topology.services.filter(isFolded).map(({ name }) => name));
-  for (const service of cluster.services.values()) {
-    if (service.verdict === 'ok' && folded.has(service.name)) continue;
-    folded.delete(service.name);
-    const cells = nodes.map((node) => {
-      const instance = cluster.instances.get(`${service.name}@${node.name}`);
-      return isStandby(instance) ? (instance?.word ?? '') : (instance?.verdict ?? '-');
-    });
-    const limit =
-      service.verdict === 'ok' &&
-      isPortOnly(serviceByName(topology, service.name)) &&
-      'only its port is checked';
-    const reason = [reasonText(service.reason), limit].filter(Boolean).join('; ');
-    rows.push([service.name, service.verdict, reason || '-', ...cells]);
-  }
-  if (folded.size > 0) rows.push(['(system)', 'ok', plural(folded.size, 'unit')]);
-  const failing = [...cluster.instances.values()]
+  const { inventory, facts } = cluster;
+  const failingRows = [...cluster.instances.values()]
     .map(asObserved)
     .filter(({ verdict }) => verdict !== 'ok' && verdict !== 'blocked' && verdict !== 'unknown')
     .map(({ id, verdict, reason }) => [`  ${id}`, verdict, reasonText(reason)]);
-  const links = [...cluster.nodes.values()].flatMap(({ name, link }) =>
-    link.state === 'failed'
-      ? [`  ${name}  ${link.failure.detail}\n    ${link.failure.remedy}`]
-      : link.state === 'connecting'
-        ? [`  ${name}  not connected in time`]
-        : [],
-  );
-  const overSsh = inventory.nodes
+  const nodesOverSsh = inventory.nodes
     .filter(({ name, via }) => via === undefined && checkRouteOf(name, facts) === 'ssh')
     .map(({ name }) => name);
   return [
-    ...head,
-    ...(cluster.services.size === 0 ? [] : ['', ...alignColumns(rows)]),
+    ...headlineLines(cluster, zone),
+    ...(cluster.services.size === 0 ? [] : ['', ...serviceTable(cluster)]),
     ...impactLines(cluster),
     ...causeLines(cluster),
-    ...section('Failing', alignColumns(failing)),
+    ...section('Failing', alignColumns(failingRows)),
     ...failedUnitLines(cluster),
-    ...nextLines(cluster),
+    ...nextStepLines(cluster),
     ...blindSpotLines(cluster),
-    ...section('No ssh, so no data from systemd', links),
-    ...(overSsh.length > 0
-      ? ['', `Checked over ssh, as there is no direct route: ${onNodes(overSsh, inventory.nodes.length)}`]
+    ...section('No ssh, so no data from systemd', sshProblemLines(cluster)),
+    ...(nodesOverSsh.length > 0
+      ? [
+          '',
+          `Checked over ssh, as there is no direct route: ${onNodes(nodesOverSsh, inventory.nodes.length)}`,
+        ]
       : []),
     '',
   ].join('\n');

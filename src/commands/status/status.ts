@@ -17,24 +17,25 @@ import { statusText, VERDICT_EXITS } from './output.ts';
  * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
  * fault, so an early poll runs without them. Its result is used only if the cluster is healthy.
  */
-const pollUndescribed = async (
-  written: Config,
+const discoverAndPoll = async (
+  fileConfig: Config,
   links: Links | undefined,
   context: CommandContext,
   poll: (config: Config, options?: Partial<OnceOptions>) => Promise<Cluster>,
 ): Promise<Cluster> => {
   const { search } = await import('../discover/find-services.ts');
-  let early: Cluster | undefined;
-  const isHealthy = async (found: Discovered): Promise<boolean> => {
-    const trouble = new AbortController();
-    const stopped = AbortSignal.any([context.stopped, trouble.signal]);
-    const onTrouble = () => trouble.abort();
-    const cluster = await poll(readConfig(context, found), { stopped, onTrouble });
-    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0) early = cluster;
-    return early !== undefined;
+  let earlyResult: Cluster | undefined;
+  const isHealthy = async (discovered: Discovered): Promise<boolean> => {
+    const problemController = new AbortController();
+    const stopped = AbortSignal.any([context.stopped, problemController.signal]);
+    const onProblem = () => problemController.abort();
+    const cluster = await poll(readConfig(context, discovered), { stopped, onTrouble: onProblem });
+    if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0)
+      earlyResult = cluster;
+    return earlyResult !== undefined;
   };
-  const found = await search(written, links, context, isHealthy);
-  return early ?? poll(readConfig(context, found));
+  const discovered = await search(fileConfig, links, context, isHealthy);
+  return earlyResult ?? poll(readConfig(context, discovered));
 };
 
 export const command = defineCommand({
@@ -52,20 +53,20 @@ export const command = defineCommand({
   ],
   takesFleet: true,
   run: async (context) => {
-    const written = readConfig(context);
-    if (written.isFleet && written.prometheus !== undefined)
-      return (await import('./fleet.ts')).fleetStatus(written, written.prometheus, context);
+    const fileConfig = readConfig(context);
+    if (fileConfig.isFleet && fileConfig.prometheus !== undefined)
+      return (await import('./fleet.ts')).fleetStatus(fileConfig, fileConfig.prometheus, context);
     // The search and the poll share one login.
-    const links = openLinks(written, context);
+    const links = openLinks(fileConfig, context);
     try {
       const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
       const poll = (config: Config, options?: Partial<OnceOptions>) =>
         pollOnce(config, links, { ...context, onFault, ...options });
       // The rest of the program loads while ssh logs in.
       void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
-      const cluster = written.needsDiscovery
-        ? await pollUndescribed(written, links, context, poll)
-        : await poll(written);
+      const cluster = fileConfig.needsDiscovery
+        ? await discoverAndPoll(fileConfig, links, context, poll)
+        : await poll(fileConfig);
       context.stdout.write(
         context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
       );

@@ -1,5 +1,5 @@
 /**
- * Splits the goal of `plasmatop wait` into conditions, and reads their states from the judged cluster. The goal is
+ * Splits the goal of `plasmatop wait` into conditions, and reads their states from the evaluated cluster. The goal is
  * reached when all conditions are met. docs/scripts.md lists the states, which are part of the JSON output. Pure.
  */
 
@@ -90,7 +90,12 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
     only ? unit === only.unit : unit === readyUnit || !unit.endsWith('.target');
   // A step may be absent on some nodes. If it is absent on all, it can never run.
   const isMet = boots.some(({ entries }) => entries.some(isCovered));
-  const absence = { what: 'unit', state: isMet ? 'absent' : 'failed', words: 'no such unit', isMet } as const;
+  const absentCondition = {
+    what: 'unit',
+    state: isMet ? 'absent' : 'failed',
+    words: 'no such unit',
+    isMet,
+  } as const;
   return boots.flatMap((boot) => {
     const systemd = systemdCondition(cluster, boot);
     if (!systemd.isMet) return [systemd];
@@ -99,7 +104,7 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
       .toSorted((a, b) => Number(a.unit === readyUnit) - Number(b.unit === readyUnit))
       .map((entry) => unitCondition(cluster, boot.node, entry));
     return only && units.length === 0
-      ? [systemd, { ...absence, ...only, node: boot.node }]
+      ? [systemd, { ...absentCondition, ...only, node: boot.node }]
       : [systemd, ...units];
   });
 };
@@ -142,7 +147,8 @@ const quorumConditions = ({ name, quorum, verdict, reason }: ServiceState): read
   const isHeld = standing === 'held';
   const isDisputed =
     isHeld && faults.some(({ kind }) => kind !== 'beyond-inventory' && kind !== 'leader-elsewhere');
-  const leaderText = leader ? `leader ${leader}` : isHeld ? 'leader not seen yet' : 'no leader';
+  const noLeaderText = isHeld ? 'leader not seen yet' : 'no leader';
+  const leaderText = leader ? `leader ${leader}` : noLeaderText;
   const words = `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${isDisputed ? reasonText(reason) : leaderText}`;
   return [
     { what: 'quorum', name, state: isDisputed ? verdict : standing, words, isMet: isHeld && !isDisputed },
@@ -154,11 +160,16 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
   const { source, only, needsQuorum } = goal;
   const { verdict, headline } = cluster;
   const services = [...cluster.services.values()].filter(({ name }) => !only || name === only.name);
-  const whole = { what: 'cluster', name: 'cluster', state: verdict, words: headline.sentence } as const;
+  const clusterCondition = {
+    what: 'cluster',
+    name: 'cluster',
+    state: verdict,
+    words: headline.sentence,
+  } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
     ...(needsQuorum ? services.flatMap(quorumConditions) : []),
-    ...(source === 'health' && !only ? [{ ...whole, isMet: verdict === 'ok' }] : []),
+    ...(source === 'health' && !only ? [{ ...clusterCondition, isMet: verdict === 'ok' }] : []),
   ];
 };
 
@@ -196,8 +207,8 @@ export const blockerOf = (
   goal: WaitGoal,
   unmet: readonly Condition[],
 ): Blocker | undefined => {
-  const readable = goal.nodes.filter((node) => currentSnapshot(cluster, node));
-  const { nodes: boots, heldBy } = bootProgress(cluster, readable);
+  const readableNodes = goal.nodes.filter((node) => currentSnapshot(cluster, node));
+  const { nodes: boots, heldBy } = bootProgress(cluster, readableNodes);
   const entryOn = (node: NodeName | undefined, matches: (entry: BootEntry) => boolean) => {
     const entry = boots.find((boot) => boot.node === node)?.entries.find(matches);
     return entry && { node, ...entry };
@@ -206,12 +217,14 @@ export const blockerOf = (
   for (const { node, name, unit } of unmet) {
     const dependency = cluster.instances.get(instanceId(name, node ?? ''))?.blockedBy;
     if (dependency !== undefined) {
-      const { service, node: at } = dependency;
-      const state = at ? cluster.instances.get(instanceId(service, at)) : cluster.services.get(service);
-      return { node: at, name: service, words: reasonText(state?.reason) };
+      const { service, node: dependencyNode } = dependency;
+      const state = dependencyNode
+        ? cluster.instances.get(instanceId(service, dependencyNode))
+        : cluster.services.get(service);
+      return { node: dependencyNode, name: service, words: reasonText(state?.reason) };
     }
-    const awaited = entryOn(node, (entry) => entry.unit === unit)?.waitsFor;
-    if (awaited !== undefined) return entryOn(node, (entry) => entry.name === awaited);
+    const awaitedName = entryOn(node, (entry) => entry.unit === unit)?.waitsFor;
+    if (awaitedName !== undefined) return entryOn(node, (entry) => entry.name === awaitedName);
   }
   return undefined;
 };

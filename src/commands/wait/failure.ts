@@ -73,8 +73,8 @@ export const failureKindOf = (unit: UnitFacts): FinalFailure['kind'] | undefined
 };
 
 /** Adds a quotation from the unit's log to the description of its state. */
-export const withLog = (words: string, log: string | undefined): string =>
-  log === undefined ? words : `${words}, log "${log}"`;
+export const withLog = (text: string, log: string | undefined): string =>
+  log === undefined ? text : `${text}, log "${log}"`;
 
 const failureText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
   const by = skippedBy(unit);
@@ -90,7 +90,9 @@ const withPredecessors = (
   unit: UnitName,
   predecessors: (unit: UnitName) => readonly UnitName[],
 ): readonly UnitName[] =>
-  closure([unit], (name) => predecessors(name).filter((other) => ownerOfUnit(topology, other))).reverse();
+  closure([unit], (name) =>
+    predecessors(name).filter((predecessor) => ownerOfUnit(topology, predecessor)),
+  ).reverse();
 
 /** True while the node boots or shuts down, or while a unit that this one is ordered after is still changing. */
 const isStartInProgress = (topology: Topology, unit: UnitName, snapshot: NodeUnits): boolean => {
@@ -116,12 +118,14 @@ const sightingFor = (
   cluster: Cluster,
   goal: WaitGoal,
   node: NodeName,
-  needed: UnitName,
+  neededUnit: UnitName,
 ): Sighting | undefined => {
   const snapshot = currentSnapshot(cluster, node);
   if (snapshot === undefined) return undefined;
   const topology = topologyAt(cluster, node);
-  for (const name of withPredecessors(topology, needed, (one) => requirementsOf(topology, one))) {
+  for (const name of withPredecessors(topology, neededUnit, (dependant) =>
+    requirementsOf(topology, dependant),
+  )) {
     const unit = unitIn(snapshot, name);
     const kind = unit && failureKindOf(unit);
     if (!kind || (stepByName(topology, name) && isStartDone(unit))) continue;

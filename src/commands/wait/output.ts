@@ -18,14 +18,14 @@ const UNREMARKABLE: readonly ConditionState[] = ['waiting', 'done', 'ok', 'held'
 
 /** Returns a function that picks the conditions that have changed since its last call. */
 export const createChangeFilter = () => {
-  const known = new Map<string, Condition>();
+  const lastConditions = new Map<string, Condition>();
   return (conditions: readonly Condition[]): readonly ConditionChange[] =>
     conditions.flatMap((condition) => {
       const { what, node, name, state, restarts = 0, isProvisional } = condition;
       if (isProvisional || PROVISIONAL.includes(state)) return [];
       const key = `${what} ${node} ${name}`;
-      const previous = known.get(key);
-      known.set(key, condition);
+      const previous = lastConditions.get(key);
+      lastConditions.set(key, condition);
       if (previous === undefined) return UNREMARKABLE.includes(state) ? [] : [condition];
       const hasChanged = previous.state !== state || (previous.restarts ?? 0) !== restarts;
       return hasChanged && state !== 'waiting' ? [{ ...condition, from: previous.state }] : [];
@@ -34,7 +34,7 @@ export const createChangeFilter = () => {
 
 /** How the wait ended. The fields appear in the JSON output under these names. */
 export type WaitEnd = {
-  /** `stopped`: by a signal. */
+  /** `holds`: the goal is reached. `stopped`: by a signal. */
   readonly outcome: 'holds' | 'timeout' | 'failed' | 'stopped';
   readonly afterMs: number;
   readonly missing: readonly Condition[];
@@ -51,25 +51,31 @@ type WaitWriter = {
 const MISSING_NAMES_MAX = 3;
 const STATE_WIDTH = 'left-behind'.length;
 
+const subjectText = ({ what, node, name }: Blocker & Partial<Condition>): string | undefined => {
+  if (what === 'node') return node;
+  if (what === 'quorum') return `the quorum of ${name}`;
+  return node ? `${name} on ${node}` : name;
+};
+
 /** "flaredb on node03 (starting 0:07 of 0:15)". */
-const describe = ({ what, node, name, state, words }: Blocker & Partial<Condition>): string => {
-  const subject =
-    what === 'node' ? node : what === 'quorum' ? `the quorum of ${name}` : node ? `${name} on ${node}` : name;
-  const detail = [state, words].filter(Boolean).join(' ');
-  return `${subject}${detail && ` (${detail})`}`;
+const conditionText = (condition: Blocker & Partial<Condition>): string => {
+  const detail = [condition.state, condition.words].filter(Boolean).join(' ');
+  return `${subjectText(condition)}${detail && ` (${detail})`}`;
 };
 
 const endText = ({ title, source, nodes, only }: WaitGoal, end: WaitEnd): string => {
   const { outcome, missing, heldBy, failed } = end;
-  const after = `after ${formatElapsed(end.afterMs)}`;
-  if (failed) return `failed ${after}: ${failed.name} on ${failed.node}, ${failed.words}: ${failed.remedy}`;
+  const elapsedText = `after ${formatElapsed(end.afterMs)}`;
+  if (failed)
+    return `failed ${elapsedText}: ${failed.name} on ${failed.node}, ${failed.words}: ${failed.remedy}`;
   if (outcome === 'holds') {
-    const state = only === undefined ? '' : source === 'boot' ? 'done on ' : 'ok on ';
-    return `${title} ${after}: ${state}${plural(nodes.length, 'node')}`;
+    const unitState = source === 'boot' ? 'done on ' : 'ok on ';
+    const state = only === undefined ? '' : unitState;
+    return `${title} ${elapsedText}: ${state}${plural(nodes.length, 'node')}`;
   }
   const isListedFirst = missing[0]?.name === heldBy?.name && missing[0]?.node === heldBy?.node;
-  const blocker = heldBy && !isListedFirst ? `, blocked by ${describe(heldBy)}` : '';
-  return `${outcome} ${after}: missing ${shortList(missing.map(describe), MISSING_NAMES_MAX)}${blocker}`;
+  const blocker = heldBy && !isListedFirst ? `, blocked by ${conditionText(heldBy)}` : '';
+  return `${outcome} ${elapsedText}: missing ${shortList(missing.map(conditionText), MISSING_NAMES_MAX)}${blocker}`;
 };
 
 /** Writes lines for people: `09:41:07  node03  flaredb  starting  0:07 of 0:15`. */
@@ -78,8 +84,8 @@ export const textWriter = (
   { topology, inventory, ui }: Pick<Config, 'topology' | 'inventory'> & { readonly ui: { ascii: boolean } },
   utcOffsetMinutes: (atMs: number) => number,
 ): WaitWriter => {
-  const widthOf = (named: readonly { name: string }[]): number =>
-    Math.max(...named.map(({ name }) => name.length));
+  const widthOf = (items: readonly { name: string }[]): number =>
+    Math.max(...items.map(({ name }) => name.length));
   const nodeWidth = widthOf(inventory.nodes);
   const nameWidth = widthOf([{ name: 'cluster' }, ...topology.services, ...topology.firstBoot.steps]);
   return {

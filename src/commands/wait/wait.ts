@@ -32,6 +32,23 @@ const remedyFor = ({ node, unit, kind }: FinalFailure, { topology, inventory, ss
     : `${sshCommandLine(host, [], ssh)}${shellQuote(remoteSequence(commands))}`;
 };
 
+const outcomeOf = (
+  isReached: boolean,
+  failure: FinalFailure | undefined,
+  wasStopped: boolean,
+): WaitEnd['outcome'] => {
+  if (isReached) return 'holds';
+  if (failure) return 'failed';
+  return wasStopped ? 'stopped' : 'timeout';
+};
+
+const EXIT_CODES: Readonly<Record<WaitEnd['outcome'], number>> = {
+  holds: exitCode.ok,
+  failed: exitCode.failed,
+  timeout: exitCode.timeout,
+  stopped: exitCode.timeout,
+};
+
 /** Prints each change and the end, and resolves with the exit code. With a timeout of 0, the goal is checked once. */
 const waitFor = async (
   goal: WaitGoal,
@@ -45,13 +62,14 @@ const waitFor = async (
   const writer = context.flags.json ? jsonWriter(goal) : textWriter(goal, config, utcOffsetMinutes);
   const write = lineWriter(context.stdout);
   const changesIn = createChangeFilter();
-  const initial = app.store.getState();
-  let missing = unmetOf(conditionsOf(initial.cluster, goal));
+  const initialState = app.store.getState();
+  let missing = unmetOf(conditionsOf(initialState.cluster, goal));
   let isReached = false;
   let sighting: ReturnType<typeof findFailure>;
 
-  const isOver = (state: AppState): boolean => {
-    if (state === initial) return false;
+  /** Prints the changes in a new state, and updates the variables above. Returns true when the wait is over. */
+  const processState = (state: AppState): boolean => {
+    if (state === initialState) return false;
     const { cluster } = state;
     const conditions = conditionsOf(cluster, goal);
     for (const change of changesIn(conditions)) write(writer.change(change, cluster.atMs));
@@ -66,21 +84,24 @@ const waitFor = async (
   };
   // A given timeout is kept exactly. For a single check, the time in which this process was stalled does not count.
   const timers = timeoutMs === 0 ? clock : { ...clock, afterServed: clock.after };
-  const waiting = untilState(app.store, isOver, timeoutMs || firstDataMs(config), { clock: timers, stopped });
+  const pendingResult = untilState(app.store, processState, timeoutMs || firstDataMs(config), {
+    clock: timers,
+    stopped,
+  });
   if (!stopped.aborted) app.start();
-  const ending = await waiting;
+  const waitResult = await pendingResult;
 
   const { cluster } = app.store.getState();
   const failure = sighting?.isConfirmed ? sighting.failure : undefined;
   const end: WaitEnd = {
-    outcome: isReached ? 'holds' : failure ? 'failed' : ending === 'stopped' ? 'stopped' : 'timeout',
+    outcome: outcomeOf(isReached, failure, waitResult === 'stopped'),
     afterMs: clock.monotonic() - startMs,
     missing,
     heldBy: isReached ? undefined : blockerOf(cluster, goal, missing),
     failed: failure && { ...failure, remedy: remedyFor(failure, config) },
   };
   write(writer.end(end, clock.now()));
-  return isReached ? exitCode.ok : failure ? exitCode.failed : exitCode.timeout;
+  return EXIT_CODES[end.outcome];
 };
 
 const TIMEOUT_MS = 600_000;

@@ -6,7 +6,8 @@ import { isAddress, isShortName, SHORT_NAME } from './names.ts';
 import { checkedText, withRemedy } from './source.ts';
 
 /** The pattern for editors. It allows surrounding spaces, which the loader trims. */
-const asWritten = ({ source }: RegExp): string => source.replace(/^\^/u, '^\\s*').replace(/\$$/u, '\\s*$');
+const editorPattern = ({ source }: RegExp): string =>
+  source.replace(/^\^/u, '^\\s*').replace(/\$$/u, '\\s*$');
 
 const MAX_DURATION_MS = 24 * 3_600_000;
 
@@ -19,7 +20,7 @@ const notADuration = withRemedy(
 export const durationSchema = z
   .union(
     [
-      z.string().meta({ pattern: asWritten(DURATION) }),
+      z.string().meta({ pattern: editorPattern(DURATION) }),
       z.number().meta({ exclusiveMinimum: 0, maximum: MAX_DURATION_MS }),
     ],
     { error: notADuration },
@@ -64,5 +65,5 @@ export const listenSchema = checkedText(
 /** A block that can be shortened to one of its values: `node01` for `{ name: node01 }`. */
 export const orWord = <S extends z.ZodType>(shorthand: string, block: S) =>
   z
-    .preprocess((written) => (typeof written === 'string' ? { [shorthand]: written } : written), block)
+    .preprocess((input) => (typeof input === 'string' ? { [shorthand]: input } : input), block)
     .meta({ shorthand });

@@ -16,7 +16,7 @@ import { checkKnownChecks } from './references.ts';
 import { checkSchema, needKeys, SETTINGS, VALUES, type WrittenCheck } from './schema.ts';
 import { parseYaml, strict, withRemedy } from './source.ts';
 
-/** Unlike in a topology, the quorum names no check. A node may not answer that check; healthy members count instead. */
+/** Unlike in a topology, the quorum names no check, because a node may not support it. Healthy members are counted. */
 const quorum = strict({ votes: quorumBlock(VALUES).shape.votes });
 
 const { severity, perNode } = impactBlock(VALUES).shape;
@@ -46,7 +46,7 @@ const knownSchema = strict({
   observes: z.boolean().exactOptional(),
   /** The program is a load balancer, and checks its servers with short-lived connections. */
   balances: z.boolean().exactOptional(),
-  /** The program logs the state of its backend servers in HAProxy's words. Applies to the units named in `units`. */
+  /** The program logs the state of its backend servers in HAProxy's format. Applies to the units named in `units`. */
   logsBackends: z.boolean().exactOptional(),
   /** The program's HTTP ports answer an empty connection with 400. Other ports may lead to a database, and get no HTTP. */
   rejectsEmptyRequests: z.boolean().exactOptional(),
@@ -124,20 +124,29 @@ export type KnownSoftware = KnownFile & {
 };
 
 /** Merges a file over `base`. The file's checks replace those with the same id, and an empty list removes them all. */
-const softwareOf = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
-  const { checks: own } = file;
-  const inherited = own?.length === 0 ? [] : [...(base?.checks ?? []), ...(base?.commands ?? [])];
-  const all = [...inherited.filter(({ id }) => !own?.some((one) => one.id === id)), ...(own ?? [])];
-  const { command: commands = [], port: checks = [] } = Object.groupBy(all, ({ kind }) =>
+const mergeDescription = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
+  const { checks: fileChecks } = file;
+  const inherited = fileChecks?.length === 0 ? [] : [...(base?.checks ?? []), ...(base?.commands ?? [])];
+  const mergedChecks = [
+    ...inherited.filter(({ id }) => !fileChecks?.some((one) => one.id === id)),
+    ...(fileChecks ?? []),
+  ];
+  const { command: commands = [], port: checks = [] } = Object.groupBy(mergedChecks, ({ kind }) =>
     kind === 'command' ? kind : 'port',
   );
-  return { ...base, ...file, checks, commands, ...((own ?? base) === undefined && { hasNoChecks: true }) };
+  return {
+    ...base,
+    ...file,
+    checks,
+    commands,
+    ...((fileChecks ?? base) === undefined && { hasNoChecks: true }),
+  };
 };
 
 /** Removes the impact from untested software. Its checks, needs and quorum stay, because they make actions safer. */
-const withoutUnproved = (software: KnownSoftware): KnownSoftware => {
-  const { impact: _impact, cutOff: _cutOff, ...rest } = software;
-  return software.tested === undefined ? { ...rest, isUntested: true } : software;
+const withoutUntestedImpact = (software: KnownSoftware): KnownSoftware => {
+  const { impact: _impact, cutOff: _cutOff, ...withoutImpact } = software;
+  return software.tested === undefined ? { ...withoutImpact, isUntested: true } : software;
 };
 
 const filesIn = (folder: string): readonly string[] =>
@@ -149,42 +158,51 @@ const filesIn = (folder: string): readonly string[] =>
 /** The software of each `*.yaml` in the folder. Throws the mistakes of all files, each with its line and a remedy. */
 export const readKnownFolder = (folder: string): readonly KnownSoftware[] => {
   const problems: Problem[] = [];
-  const all = filesIn(folder).flatMap((file) => {
+  const descriptions = filesIn(folder).flatMap((file) => {
     const parsed = parseYaml({ file, text: readFileSync(file, 'utf8'), schema: knownSchema });
-    if (parsed.ok) return withoutUnproved(softwareOf(parsed.written as KnownFile));
+    if (parsed.ok) return withoutUntestedImpact(mergeDescription(parsed.written as KnownFile));
     problems.push(...parsed.problems);
     return [];
   });
   if (problems.length > 0) throw new Error(formatProblems(problems));
-  return all;
+  return descriptions;
 };
 
 /** The build puts the files here as JSON, so that the program reads and checks none of them. */
 declare const PLASMATOP_KNOWN: string | undefined;
 
-let shipped: readonly KnownSoftware[] | undefined;
+let shippedCache: readonly KnownSoftware[] | undefined;
 
 /** The software in `known/`. It is the same list each time. */
 export const shippedSoftware = (): readonly KnownSoftware[] => {
-  shipped ??=
+  shippedCache ??=
     typeof PLASMATOP_KNOWN === 'string'
       ? (JSON.parse(PLASMATOP_KNOWN) as readonly KnownSoftware[])
       : readKnownFolder(join(import.meta.dirname, '../../../known'));
-  return shipped;
+  return shippedCache;
 };
 
-let own: readonly KnownSoftware[] = [];
+let customSoftware: readonly KnownSoftware[] = [];
 /** For software that `isNew`: its file merged over each shipped description, in case the unit runs that program. */
-const onTopOf = new WeakMap<KnownSoftware, ReadonlyMap<KnownSoftware, KnownSoftware>>();
+const mergedVariants = new WeakMap<KnownSoftware, ReadonlyMap<KnownSoftware, KnownSoftware>>();
 
-const ownSoftware = (file: KnownFile): KnownSoftware => {
+/** Builds the description from an operator's file, merged over the shipped description with the same unit, if any. */
+const customDescription = (file: KnownFile): KnownSoftware => {
   const base = shippedSoftware().find(({ units }) => units.some((unit) => file.units.includes(unit)));
-  if (base !== undefined) return softwareOf(file, base);
-  const alone = softwareOf(file);
-  const asksPorts = alone.checks.length === 0 && file.checks?.length !== 0;
-  const software: KnownSoftware = { ...alone, isNew: true, ...(asksPorts && { hasNoChecks: true }) };
-  const over = (one: KnownSoftware) => softwareOf({ ...file, units: [...one.units, ...file.units] }, one);
-  onTopOf.set(software, new Map(shippedSoftware().map((one) => [one, over(one)])));
+  if (base !== undefined) return mergeDescription(file, base);
+  const standalone = mergeDescription(file);
+  const needsPortProbing = standalone.checks.length === 0 && file.checks?.length !== 0;
+  const software: KnownSoftware = {
+    ...standalone,
+    isNew: true,
+    ...(needsPortProbing && { hasNoChecks: true }),
+  };
+  const mergeOver = (description: KnownSoftware) =>
+    mergeDescription({ ...file, units: [...description.units, ...file.units] }, description);
+  mergedVariants.set(
+    software,
+    new Map(shippedSoftware().map((description) => [description, mergeOver(description)])),
+  );
   return software;
 };
 
@@ -205,21 +223,25 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
       return refuse(folder, 'cannot be listed', 'make it a folder that you may read');
     }
   });
-  const all = files.flatMap((file) => {
-    const read = readSafeText(file, NO_OTHERS);
-    if ('reason' in read)
-      return refuse(file, `cannot be read: ${read.reason}`, 'make it readable, or remove it');
-    if ('fault' in read)
-      return refuse(file, `${read.fault}: not used`, read.remedy ?? 'if you trust it, make it your own');
-    const parsed = parseYaml({ file, text: read.text, schema: knownSchema });
+  const descriptions = files.flatMap((file) => {
+    const content = readSafeText(file, NO_OTHERS);
+    if ('reason' in content)
+      return refuse(file, `cannot be read: ${content.reason}`, 'make it readable, or remove it');
+    if ('fault' in content)
+      return refuse(
+        file,
+        `${content.fault}: not used`,
+        content.remedy ?? 'if you trust it, make it your own',
+      );
+    const parsed = parseYaml({ file, text: content.text, schema: knownSchema });
     if (!parsed.ok) {
       problems.push(...parsed.problems);
       return [];
     }
     checkKnownChecks(parsed.value.checks ?? [], (...problem) => problems.push(parsed.problemAt(...problem)));
-    return ownSoftware(parsed.written as KnownFile);
+    return customDescription(parsed.written as KnownFile);
   });
-  if (problems.length === 0) own = all;
+  if (problems.length === 0) customSoftware = descriptions;
   return problems;
 };
 
@@ -230,9 +252,10 @@ export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
   // The operator's descriptions take precedence.
-  const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
-  const runs = ({ programs }: KnownSoftware) => programs?.includes(program);
-  const found = all.find(({ units }) => units.includes(name)) ?? all.find(runs);
-  const base = found?.isNew && shippedSoftware().find(runs);
-  return base ? onTopOf.get(found)?.get(base) : found;
+  const descriptions =
+    customSoftware.length === 0 ? shippedSoftware() : [...customSoftware, ...shippedSoftware()];
+  const hasProgram = ({ programs }: KnownSoftware) => programs?.includes(program);
+  const match = descriptions.find(({ units }) => units.includes(name)) ?? descriptions.find(hasProgram);
+  const base = match?.isNew && shippedSoftware().find(hasProgram);
+  return base ? mergedVariants.get(match)?.get(base) : match;
 };

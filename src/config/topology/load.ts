@@ -16,15 +16,15 @@ const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
 /** The level of each service: as written, or one above the highest level that it depends on, also by Wants=. */
 const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['name'], number> => {
   const levels = new Map<Service['name'], number>();
-  const entered = new Set<WrittenService>();
+  const visited = new Set<WrittenService>();
   const levelOf = (service: WrittenService): number => {
-    const known = service.level ?? (service.system ? SYSTEM_LEVEL : levels.get(service.name));
-    if (known !== undefined) return known;
-    entered.add(service);
-    const below = services.filter((other) => dependsOn(service, other));
+    const knownLevel = service.level ?? (service.system ? SYSTEM_LEVEL : levels.get(service.name));
+    if (knownLevel !== undefined) return knownLevel;
+    visited.add(service);
+    const dependencies = services.filter((other) => dependsOn(service, other));
     // A dependency cycle is broken at the edge that closes it.
-    const open = below.filter((other) => levels.has(other.name) || !entered.has(other));
-    const level = 1 + Math.max(0, ...open.map(levelOf));
+    const acyclicDependencies = dependencies.filter((other) => levels.has(other.name) || !visited.has(other));
+    const level = 1 + Math.max(0, ...acyclicDependencies.map(levelOf));
     levels.set(service.name, level);
     return level;
   };
@@ -41,13 +41,15 @@ export const SYSTEM: Level = {
 /** A level that no file describes has only a number, because its services may have nothing else in common. */
 const unnamedLevel = (number: number): Level => ({ number, title: '', description: '' });
 
-/** Defaults to the known impact of a cache, without which programs only work worse, if the file states no impact. */
+/** Returns the impact that the file states. Without one, dispensable software such as a cache gets its known impact. */
 const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
-  const known = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
-  return isDispensable(known) ? known.map((row) => ({ ...row, capabilities: [], guess: true })) : impact;
+  const knownImpact = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
+  return isDispensable(knownImpact)
+    ? knownImpact.map((row) => ({ ...row, capabilities: [], guess: true }))
+    : impact;
 };
 
-/** Converts a service's part in the flow to rows of the impact matrix, from which all user impact is derived. */
+/** Adds that a capability is lost if its requests pass through this service, according to the topology's `flow`. */
 const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology): Service['impact'] =>
   topology.capabilities
     .filter(({ flow }) => flow && topology.flow.some(({ to }) => to === name))
@@ -59,36 +61,47 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
       isDerived: true,
     }));
 
-/** Fills in the title, the levels, the impact of losing a cache, and the settings that only `known/` has. */
-const complete = (written: WrittenTopology): Topology => {
-  const levels = levelsOf(written.services);
-  const services = written.services.map((service) => ({
-    ...service,
-    ...(knownSoftware(service.unit)?.titles && { titles: knownSoftware(service.unit)?.titles }),
-    ...(knownSoftware(service.unit)?.bootstrap && { bootstrap: knownSoftware(service.unit)?.bootstrap }),
-    ...(knownSoftware(service.unit)?.logsBackends && { logsBackends: true }),
-    level: levels.get(service.name) ?? 1,
-    impact: [...completeImpact(service), ...flowImpact(service, written)],
-  }));
-  const isDescribed = (number: number): boolean => written.levels.some((level) => level.number === number);
+/** Returns the levels that the file describes, and an unnamed one for each other level in use, in order. */
+const completeLevels = (
+  parsedTopology: WrittenTopology,
+  services: readonly Service[],
+  levelByService: ReadonlyMap<Service['name'], number>,
+): readonly Level[] => {
+  const isDescribed = (number: number): boolean =>
+    parsedTopology.levels.some((level) => level.number === number);
   // An explicit level is generated only if the file describes no levels. Otherwise the file must describe it.
-  const added = new Set(
-    written.services.flatMap(({ name, level, system }) =>
-      (level === undefined ? !system : written.levels.length === 0) ? (levels.get(name) ?? []) : [],
-    ),
+  const mayGenerateLevel = ({ level, system }: WrittenService): boolean =>
+    level === undefined ? !system : parsedTopology.levels.length === 0;
+  const usedNumbers = new Set(
+    parsedTopology.services.filter(mayGenerateLevel).flatMap(({ name }) => levelByService.get(name) ?? []),
   );
+  const generatedLevels = [...usedNumbers].filter((number) => !isDescribed(number)).map(unnamedLevel);
+  const levels = [...parsedTopology.levels, ...generatedLevels].toSorted((a, b) => a.number - b.number);
+  const needsSystemLevel =
+    services.some(isFolded) && !isDescribed(SYSTEM_LEVEL) && !usedNumbers.has(SYSTEM_LEVEL);
+  // The operating system's level matters least, so it comes last.
+  return needsSystemLevel ? [...levels, SYSTEM] : levels;
+};
+
+/** Fills in the title, the levels, the impact of losing a cache, and the settings that only `known/` has. */
+const completeTopology = (parsedTopology: WrittenTopology): Topology => {
+  const levels = levelsOf(parsedTopology.services);
+  const services = parsedTopology.services.map((service) => {
+    const software = knownSoftware(service.unit);
+    return {
+      ...service,
+      ...(software?.titles && { titles: software.titles }),
+      ...(software?.bootstrap && { bootstrap: software.bootstrap }),
+      ...(software?.logsBackends && { logsBackends: true }),
+      level: levels.get(service.name) ?? 1,
+      impact: [...completeImpact(service), ...flowImpact(service, parsedTopology)],
+    };
+  });
   return {
-    ...written,
-    title: written.title ?? written.name,
+    ...parsedTopology,
+    title: parsedTopology.title ?? parsedTopology.name,
     services,
-    levels: [
-      ...[
-        ...written.levels,
-        ...[...added].filter((number) => !isDescribed(number)).map(unnamedLevel),
-      ].toSorted((a, b) => a.number - b.number),
-      // The operating system's level matters least, so it comes last.
-      ...(services.some(isFolded) && !isDescribed(SYSTEM_LEVEL) && !added.has(SYSTEM_LEVEL) ? [SYSTEM] : []),
-    ],
+    levels: completeLevels(parsedTopology, services, levels),
   };
 };
 
@@ -98,7 +111,7 @@ export type LoadedTopology = { readonly ok: true; readonly topology: Topology } 
 export const loadTopology = (source: { readonly path?: string; readonly text: string }): LoadedTopology => {
   const parsed = parseYaml({ file: source.path, text: source.text, schema: topologySchema });
   if (!parsed.ok) return parsed;
-  const topology = complete(parsed.value);
+  const topology = completeTopology(parsed.value);
   const problems: Problem[] = [];
   checkReferences(topology, (...problem) => problems.push(parsed.problemAt(...problem)));
   return problems.length === 0 ? { ok: true, topology } : refused(problems);

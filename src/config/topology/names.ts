@@ -24,9 +24,9 @@ export const isAddress = (address: string): boolean => isIP(address) !== 0 || HO
 
 /** The candidate that `name` was probably meant to be, ignoring case; undefined when none is similar. */
 export const nearestName = (name: string, candidates: readonly string[]): string | undefined => {
-  const wanted = name.toLowerCase();
+  const lowerCaseName = name.toLowerCase();
   const [best] = candidates
-    .map((candidate) => ({ candidate, edits: distance(wanted, candidate.toLowerCase()) }))
+    .map((candidate) => ({ candidate, edits: distance(lowerCaseName, candidate.toLowerCase()) }))
     .sort((a, b) => a.edits - b.edits);
   if (best === undefined) return undefined;
   // Two swapped letters count as two edits. In longer names a third of the letters may differ, but not more: "kafka" is
@@ -37,7 +37,7 @@ export const nearestName = (name: string, candidates: readonly string[]): string
 
 /** A remedy for an unknown name: the nearest known name, or a list of all of them. */
 export const suggestName = (name: string, candidates: readonly string[]): string => {
-  const near = nearestName(name, candidates);
-  if (near !== undefined) return `did you mean ${near}?`;
+  const nearest = nearestName(name, candidates);
+  if (nearest !== undefined) return `did you mean ${nearest}?`;
   return candidates.length === 0 ? 'remove it: none are known' : `use one of ${candidates.join(', ')}`;
 };

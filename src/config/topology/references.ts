@@ -41,38 +41,38 @@ export const checkReferences = (topology: Topology, report: Report): void => {
 
 /** Reports each duplicate name. `pathOf` returns the location in the file of the name with this index. */
 const checkUnique = (
-  what: string,
+  noun: string,
   names: readonly (string | number)[],
   pathOf: (index: number) => Path,
   report: Report,
 ): void => {
   names.forEach((name, index) => {
     if (names.indexOf(name) < index)
-      report(pathOf(index), `${what} ${name} is listed twice`, 'remove or rename one of them');
+      report(pathOf(index), `${noun} ${name} is listed twice`, 'remove or rename one of them');
   });
 };
 
 /** Reports each item of the list at `path` that has the same `key` as an earlier item. */
 const checkUniqueKey = <Key extends string>(
-  what: string,
+  noun: string,
   items: readonly Readonly<Record<Key, string | number>>[],
   key: Key,
   path: Path,
   report: Report,
 ): void => {
   const names = items.map((item) => item[key]);
-  checkUnique(what, names, (index) => [...path, index, key], report);
+  checkUnique(noun, names, (index) => [...path, index, key], report);
 };
 
 /** Reports a name that is none of the known ones, and suggests one of them. */
 export const checkAmong = (
-  what: string,
+  noun: string,
   name: string,
-  known: readonly string[],
+  validNames: readonly string[],
   at: Path,
   report: Report,
 ): void => {
-  if (!known.includes(name)) report(at, `there is no ${what} ${name}`, suggestName(name, known));
+  if (!validNames.includes(name)) report(at, `there is no ${noun} ${name}`, suggestName(name, validNames));
 };
 
 /** Returns a `Report` that prefixes each path with `start`. */
@@ -96,10 +96,10 @@ const checkNames = (topology: Topology, report: Report): void => {
  * A unit may belong to one step, or to several services that run on different nodes. A service may list it only once.
  */
 const checkOwners = (topology: Topology, report: Report): void => {
-  const owned: { readonly name: UnitName; readonly by: Unit }[] = [];
+  const claims: { readonly name: UnitName; readonly owner: Unit }[] = [];
   for (const { unit, at } of unitsIn(topology)) {
-    const isShared = (one: UnitName, other: UnitName, by: Unit): boolean =>
-      one === other && by !== unit && !isStep(by) && !isStep(unit);
+    const isShared = (claimedName: UnitName, other: UnitName, owner: Unit): boolean =>
+      claimedName === other && owner !== unit && !isStep(owner) && !isStep(unit);
     for (const name of unitNames(unit)) {
       if (isUserUnit(name) && isPattern(name))
         report(
@@ -107,55 +107,79 @@ const checkOwners = (topology: Topology, report: Report): void => {
           `${systemdName(name)} is a pattern`,
           'name each unit: only those of the node itself are found by a pattern',
         );
-      const other = owned.find(
-        (one) => !isShared(one.name, name, one.by) && (fits(one.name, name) || fits(name, one.name)),
+      const other = claims.find(
+        (claim) =>
+          !isShared(claim.name, name, claim.owner) && (fits(claim.name, name) || fits(name, claim.name)),
       )?.name;
       const problem = other === name ? 'is listed twice' : `fits ${other}, too`;
       if (other !== undefined)
         report([...at, 'unit'], `unit ${name} ${problem}`, 'remove or rename one of them');
-      owned.push({ name, by: unit });
+      claims.push({ name, owner: unit });
     }
   }
 };
 
-type CheckService = (name: string, path: Path, report: Report) => void;
+type ServiceNameCheck = (name: string, path: Path, report: Report) => void;
 
-const checkServices = (topology: Topology, whole: Report): void => {
+const checkServiceReferences = (
+  { needs, mayNeed, startAfter, backend }: Service,
+  checkServiceName: ServiceNameCheck,
+  report: Report,
+): void => {
+  // In the file, guessed needs are mixed with the others, so the index is right only if there are none.
+  for (const [position, name] of needs.entries())
+    checkServiceName(name, mayNeed ? ['needs'] : ['needs', position], report);
+  for (const name of mayNeed ?? []) checkServiceName(name, ['needs'], report);
+  if (startAfter !== undefined) checkServiceName(startAfter, ['startAfter'], report);
+  if (backend !== undefined) checkServiceName(backend.service, ['backend', 'service'], report);
+};
+
+const checkCapabilityReferences = (
+  service: Service,
+  capabilities: readonly string[],
+  report: Report,
+): void => {
+  for (const key of ['impact', 'mitigations'] as const)
+    for (const [row, { capabilities: ids = [] }] of service[key].entries())
+      for (const [position, id] of ids.entries())
+        checkAmong('capability', id, capabilities, [key, row, 'capabilities', position], report);
+};
+
+const checkServices = (topology: Topology, reportAtRoot: Report): void => {
   const names = topology.services.map((service) => service.name);
   const levels = topology.levels.map((level) => level.number);
   const capabilities = topology.capabilities.map((capability) => capability.id);
-  const known: CheckService = (name, path, report) => checkAmong('service', name, names, path, report);
+  const checkServiceName: ServiceNameCheck = (name, path, report) =>
+    checkAmong('service', name, names, path, report);
 
   for (const [index, service] of topology.services.entries()) {
-    const report = within(whole, 'services', index);
-    const { level, needs, mayNeed, startAfter, backend } = service;
+    const report = within(reportAtRoot, 'services', index);
+    const { level } = service;
     if (!levels.includes(level))
       report(
         ['level'],
         `level ${level} is not described`,
         `add it to "levels" or use one of ${levels.join(', ')}`,
       );
-    // In the file, guessed needs are mixed with the others, so the index is right only if there are none.
-    for (const [place, name] of needs.entries()) known(name, mayNeed ? ['needs'] : ['needs', place], report);
-    for (const name of mayNeed ?? []) known(name, ['needs'], report);
-    if (startAfter !== undefined) known(startAfter, ['startAfter'], report);
-    if (backend !== undefined) known(backend.service, ['backend', 'service'], report);
-    for (const key of ['impact', 'mitigations'] as const)
-      for (const [row, { capabilities: ids = [] }] of service[key].entries())
-        for (const [place, id] of ids.entries())
-          checkAmong('capability', id, capabilities, [key, row, 'capabilities', place], report);
+    checkServiceReferences(service, checkServiceName, report);
+    checkCapabilityReferences(service, capabilities, report);
     const ports = service.ports.map(({ port, protocol }) => `${port}/${protocol}`);
-    checkUnique('port', ports, (place) => ['ports', place, 'port'], report);
-    checkChecks(service, known, report);
+    checkUnique('port', ports, (position) => ['ports', position, 'port'], report);
+    checkHealthChecks(service, checkServiceName, report);
   }
   for (const [index, { service }] of topology.firstBoot.steps.entries())
-    if (service !== undefined) known(service, ['firstBoot', 'steps', index, 'service'], whole);
+    if (service !== undefined)
+      checkServiceName(service, ['firstBoot', 'steps', index, 'service'], reportAtRoot);
 };
 
-const checkChecks = ({ name, checks, quorum }: Service, known: CheckService, report: Report): void => {
+const checkHealthChecks = (
+  { name, checks, quorum }: Service,
+  checkServiceName: ServiceNameCheck,
+  report: Report,
+): void => {
   const ids = checks.map((check) => check.id);
   checkUniqueKey('check', checks, 'id', ['checks'], report);
-  checkFields(checks, known, report);
+  checkFields(checks, checkServiceName, report);
   const check = quorum?.check;
   if (check === undefined) return;
   const spec = checks.find((candidate) => candidate.id === check);
@@ -169,39 +193,44 @@ const checkChecks = ({ name, checks, quorum }: Service, known: CheckService, rep
 export const checkKnownChecks = (checks: readonly CheckSpec[], report: Report): void => {
   const ids = checks.map(({ kind, id }, index) => (kind === 'command' ? id : index));
   checkUnique('command', ids, (index) => ['checks', index, 'id'], report);
-  const refuse: CheckService = (name, path, report) =>
+  const refuse: ServiceNameCheck = (name, path, report) =>
     report(path, `a cluster may have no service ${name}`, 'use "role: status" without "service"');
   checkFields(checks, refuse, report);
 };
 
-const checkFields = (checks: readonly CheckSpec[], known: CheckService, ofChecks: Report): void => {
-  for (const [at, fields] of checks.map(fieldsOf).entries()) {
-    checkUniqueKey('field', fields, 'name', ['checks', at, 'fields'], ofChecks);
+const checkFields = (
+  checks: readonly CheckSpec[],
+  checkServiceName: ServiceNameCheck,
+  reportAtService: Report,
+): void => {
+  for (const [checkIndex, fields] of checks.map(fieldsOf).entries()) {
+    checkUniqueKey('field', fields, 'name', ['checks', checkIndex, 'fields'], reportAtService);
     for (const [index, field] of fields.entries()) {
-      const report = within(ofChecks, 'checks', at, 'fields', index);
-      if (field.service !== undefined) known(field.service, ['service'], report);
+      const report = within(reportAtService, 'checks', checkIndex, 'fields', index);
+      if (field.service !== undefined) checkServiceName(field.service, ['service'], report);
       for (const other of comparedWith(field).filter((one) => !fields.some(({ name }) => name === one)))
         report([], `the check has no field ${other}`, 'add it, with "role: info"');
       if (field.role === 'raft') checkRoles(field, report);
-      const lacks = missingFor(field);
-      if (lacks !== undefined)
-        report([], `a ${field.role} field needs "${lacks}"`, `add "${lacks}:" to ${field.name}`);
+      const missingKey = missingKeyOf(field);
+      if (missingKey !== undefined)
+        report([], `a ${field.role} field needs "${missingKey}"`, `add "${missingKey}:" to ${field.name}`);
     }
   }
 };
 
 const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
-  const role = (word: string, ...path: Path): void => {
-    if (!ROLE_WORDS.includes(word.toLowerCase()))
-      report(path, `${word} is not a Raft role`, `use one of ${ROLE_WORDS.join(', ')}`);
+  const checkRole = (roleName: string, ...path: Path): void => {
+    if (!ROLE_WORDS.includes(roleName.toLowerCase()))
+      report(path, `${roleName} is not a Raft role`, `use one of ${ROLE_WORDS.join(', ')}`);
   };
-  // With "roles", the program's own words are on the left.
-  for (const [place, word] of oneOf.entries()) role(roles?.[word] ?? word, 'oneOf', place);
-  for (const [reported, word] of Object.entries(roles ?? {})) role(word, 'roles', reported);
+  // `roles` maps the values that the program reports to the standard role names.
+  for (const [position, roleName] of oneOf.entries())
+    checkRole(roles?.[roleName] ?? roleName, 'oneOf', position);
+  for (const [reported, roleName] of Object.entries(roles ?? {})) checkRole(roleName, 'roles', reported);
 };
 
 /** The key that a field of this role lacks. */
-const missingFor = ({ role, equals, oneOf, service }: BodyField): string | undefined => {
+const missingKeyOf = ({ role, equals, oneOf, service }: BodyField): string | undefined => {
   if (role === 'status') return (equals ?? oneOf) === undefined ? 'equals' : undefined;
   if (role !== 'link') return undefined;
   if (equals === undefined) return 'equals';
@@ -217,26 +246,30 @@ const unitsIn = (topology: Topology): { readonly unit: Unit; readonly at: Path }
   ...topology.firstBoot.steps.map((unit, index) => ({ unit, at: ['firstBoot', 'steps', index] })),
 ];
 
-const namesOf = (unit: Unit, relation: (typeof RELATIONS)[number]): readonly UnitName[] =>
-  relation === 'before' ? ('before' in unit ? unit.before : []) : unit[relation];
+const relatedUnits = (unit: Unit, relation: (typeof RELATIONS)[number]): readonly UnitName[] => {
+  if (relation !== 'before') return unit[relation];
+  return 'before' in unit ? unit.before : [];
+};
 
 const checkUnits = (topology: Topology, report: Report): void => {
-  const described = [
+  const describedUnits = [
     ...topology.services.flatMap(unitNames),
     ...topology.firstBoot.steps.map((step) => step.unit),
     ...topology.bootTargets.map((target) => target.unit),
   ];
-  const names = [...described, ...WELL_KNOWN_UNITS];
-  const known = unitSet(names);
+  const names = [...describedUnits, ...WELL_KNOWN_UNITS];
+  const knownUnits = unitSet(names);
   // Units outside the file may be named. A name that is nearly one of the file's is a mistake.
   const check = (unit: UnitName, path: Path): void => {
-    const alike = names.filter((name) => isUserUnit(name) === isUserUnit(unit)).map(systemdName);
-    const near = known.has(unit) ? undefined : nearestName(systemdName(unit), alike);
-    if (near !== undefined) report(path, `there is no unit ${systemdName(unit)}`, `did you mean ${near}?`);
+    const sameScopeNames = names.filter((name) => isUserUnit(name) === isUserUnit(unit)).map(systemdName);
+    const nearest = knownUnits.has(unit) ? undefined : nearestName(systemdName(unit), sameScopeNames);
+    if (nearest !== undefined)
+      report(path, `there is no unit ${systemdName(unit)}`, `did you mean ${nearest}?`);
   };
   for (const { unit, at } of unitsIn(topology))
     for (const relation of RELATIONS)
-      for (const [index, name] of namesOf(unit, relation).entries()) check(name, [...at, relation, index]);
+      for (const [index, name] of relatedUnits(unit, relation).entries())
+        check(name, [...at, relation, index]);
   for (const [index, { after }] of topology.bootTargets.entries())
     if (after !== undefined) check(after, ['bootTargets', index, 'after']);
   for (const [index, unit] of topology.firstBoot.chain.entries()) check(unit, ['firstBoot', 'chain', index]);
@@ -246,32 +279,35 @@ const checkUnits = (topology: Topology, report: Report): void => {
 
 /** Reports each cycle of dependencies once, at the unit where it was found. */
 const checkCycles = (topology: Topology, report: Report): void => {
-  const all = unitsIn(topology);
-  const pathOf = new Map(all.map(({ unit, at }) => [unit.unit, at]));
+  const units = unitsIn(topology);
+  const pathOf = new Map(units.map(({ unit, at }) => [unit.unit, at]));
   const ownerOf = (name: UnitName): UnitName =>
-    all.find(({ unit }) => hasUnit(unit, name))?.unit.unit ?? name;
+    units.find(({ unit }) => hasUnit(unit, name))?.unit.unit ?? name;
   // Requires= and Wants= can form a cycle of needs. After=, and Before= reversed, can form a cycle of waiting, which
   // systemd breaks by dropping a job.
-  const others = (of: Unit, names: readonly UnitName[]): UnitName[] =>
+  const dependencyOwners = (dependant: Unit, names: readonly UnitName[]): UnitName[] =>
     // The units of one service may need each other.
-    names.filter((name) => !hasSeveralUnits(of) || !hasUnit(of, name)).map(ownerOf);
-  const edges = (namesOf: (unit: Unit) => readonly UnitName[]): Map<UnitName, UnitName[]> => {
-    const found = new Map<UnitName, UnitName[]>();
-    for (const { unit } of all)
-      found.set(unit.unit, [...(found.get(unit.unit) ?? []), ...others(unit, namesOf(unit))]);
-    return found;
+    names.filter((name) => !hasSeveralUnits(dependant) || !hasUnit(dependant, name)).map(ownerOf);
+  const buildGraph = (dependenciesOf: (unit: Unit) => readonly UnitName[]): Map<UnitName, UnitName[]> => {
+    const graph = new Map<UnitName, UnitName[]>();
+    for (const { unit } of units)
+      graph.set(unit.unit, [
+        ...(graph.get(unit.unit) ?? []),
+        ...dependencyOwners(unit, dependenciesOf(unit)),
+      ]);
+    return graph;
   };
-  const needs = edges((unit) => [...unit.requires, ...unit.wants]);
-  const waits = edges((unit) => unit.after);
-  for (const { unit } of all) {
-    for (const later of namesOf(unit, 'before')) waits.get(ownerOf(later))?.push(unit.unit);
+  const needs = buildGraph((unit) => [...unit.requires, ...unit.wants]);
+  const ordering = buildGraph((unit) => unit.after);
+  for (const { unit } of units) {
+    for (const later of relatedUnits(unit, 'before')) ordering.get(ownerOf(later))?.push(unit.unit);
   }
-  const seen = new Set<string>();
-  for (const [relation, graph] of Object.entries({ needs, 'starts after': waits })) {
+  const reportedCycles = new Set<string>();
+  for (const [relation, graph] of Object.entries({ needs, 'starts after': ordering })) {
     for (const cycle of cyclesOf(graph)) {
       const key = cycle.toSorted().join(' ');
-      if (seen.has(key)) continue;
-      seen.add(key);
+      if (reportedCycles.has(key)) continue;
+      reportedCycles.add(key);
       const [first = ''] = cycle;
       report(
         [...(pathOf.get(first) ?? []), 'unit'],
@@ -300,8 +336,11 @@ const cyclesOf = (edges: ReadonlyMap<UnitName, readonly UnitName[]>): UnitName[]
 };
 
 const checkFlow = (topology: Topology, report: Report): void => {
-  const known = [...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name), 'client'];
+  const validNames = [
+    ...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name),
+    'client',
+  ];
   for (const [index, hop] of topology.flow.entries())
     for (const end of ['from', 'to'] as const)
-      checkAmong('service', hop[end], known, ['flow', index, end], report);
+      checkAmong('service', hop[end], validNames, ['flow', index, end], report);
 };

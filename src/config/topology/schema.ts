@@ -42,11 +42,14 @@ const notUnits = withRemedy(
   'is not a systemd unit name',
   'write it in full, like chainfire.service, or ceph-osd@*.service for all instances; letters, digits and :_.@\\- only, not starting with "-"',
 );
-const oneOrAllSchema = z
+const unitOrPatternSchema = z
   .string(notUnits)
   .refine(isUnitPattern, notUnits)
   .meta({ pattern: UNIT_PATTERN.source, maxLength: 255 });
-const serviceUnitsSchema = z.union([oneOrAllSchema, z.array(oneOrAllSchema).nonempty(notUnits)], notUnits);
+const serviceUnitsSchema = z.union(
+  [unitOrPatternSchema, z.array(unitOrPatternSchema).nonempty(notUnits)],
+  notUnits,
+);
 
 const flag = z.boolean().exactOptional();
 
@@ -54,19 +57,21 @@ const isFieldName = (name: string): boolean => !name.startsWith('$') || tryRead(
 
 /** jsonpath-rfc9535 1.3.0 reads `a && b && c` as `a && (b || c)`. */
 const hasAndChain = (path: string): boolean => {
-  const ands = [0];
+  // For each open bracket, the number of && in a row.
+  const andCounts = [0];
   for (const [token] of path.matchAll(/'[^']*'|"[^"]*"|&&|\|\||[()[\],]/gu)) {
-    if (token === '(' || token === '[') ands.push(0);
-    else if (token === ')' || token === ']') ands.pop();
-    else if (token === '&&') ands.push((ands.pop() ?? 0) + 1);
-    else if (token === '||' || token === ',') ands.splice(-1, 1, 0);
-    if (ands.at(-1) === 2) return true;
+    if (token === '(' || token === '[') andCounts.push(0);
+    else if (token === ')' || token === ']') andCounts.pop();
+    else if (token === '&&') andCounts.push((andCounts.pop() ?? 0) + 1);
+    else if (token === '||' || token === ',') andCounts.splice(-1, 1, 0);
+    if (andCounts.at(-1) === 2) return true;
   }
   return false;
 };
 
-const isPattern = (text: string): boolean => tryRead(() => new RegExp(text, 'u')).ok;
+const isRegularExpression = (text: string): boolean => tryRead(() => new RegExp(text, 'u')).ok;
 
+/** The validating schemas for single values, from which model/topology-blocks.ts builds its blocks. */
 export const VALUES: blocks.ValueSchemas = {
   text: lineSchema,
   shortName: shortNameSchema,
@@ -82,6 +87,7 @@ export const VALUES: blocks.ValueSchemas = {
     }),
 };
 
+/** The schemas from which each kind of check builds its settings. */
 export const SETTINGS: SettingSchemas = {
   ...VALUES,
   urlPath: checkedText(
@@ -91,7 +97,7 @@ export const SETTINGS: SettingSchemas = {
   ).meta({ pattern: URL_PATH.source }),
   hostName: z.string().regex(HOST_NAME, withRemedy('is not a DNS name', 'write it like health.local')),
   ipv4: z.ipv4(withRemedy('is not an IPv4 address', 'write the expected A record, like 127.0.0.1')),
-  regularExpression: lineSchema.refine(isPattern, {
+  regularExpression: lineSchema.refine(isRegularExpression, {
     error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
   }),
   words: z
@@ -99,18 +105,18 @@ export const SETTINGS: SettingSchemas = {
     .refine(([program = '-']) => /^[^-\s]\S*$/u.test(program), {
       error: withRemedy('does not begin with a program', 'write each word by itself, like [scontrol, ping]'),
     }),
-  name: (pattern, mistake) => z.string().regex(pattern, withRemedy(...mistake)),
+  name: (pattern, error) => z.string().regex(pattern, withRemedy(...error)),
   flag: z.boolean(),
   integer: z.number().int(),
-  choice: (words) => z.enum(words),
-  oneOrMore: (one, mistake) =>
+  choice: (choices) => z.enum(choices),
+  oneOrMore: (itemSchema, error) =>
     z
-      .union([one, z.array(one).nonempty()], withRemedy(...mistake))
-      .transform((written) => (Array.isArray(written) ? written : [written])),
+      .union([itemSchema, z.array(itemSchema).nonempty()], withRemedy(...error))
+      .transform((input) => (Array.isArray(input) ? input : [input])),
   fields: z.array(blocks.fieldBlock(VALUES)).default([]),
 };
 
-const everyCheck = {
+const commonCheckKeys = {
   id: shortNameSchema,
   port: portSchema,
   host: listenSchema.exactOptional(),
@@ -121,35 +127,44 @@ const everyCheck = {
   slow: durationSchema.exactOptional(),
 };
 
-const { port: _port, host: _host, site: _site, anyAuthority: _anyAuthority, ...portless } = everyCheck;
-const everyCommand = {
-  ...portless,
+const {
+  port: _port,
+  host: _host,
+  site: _site,
+  anyAuthority: _anyAuthority,
+  ...portlessKeys
+} = commonCheckKeys;
+const commandCheckKeys = {
+  ...portlessKeys,
   interval: durationSchema.exactOptional(),
   timeout: durationSchema.exactOptional(),
 };
 
 /** A check as a file has it, except that a command has no `port` there. */
-export type WrittenCheck = z.input<z.ZodObject<typeof everyCheck>> & WrittenSettings;
+export type WrittenCheck = z.input<z.ZodObject<typeof commonCheckKeys>> & WrittenSettings;
 
-const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
+const kindSchemas = CHECK_KINDS.map(({ names: servicesWhere, settings }) =>
   strict({
-    kind: z.enum(names),
-    ...(names[0] === 'command' ? everyCommand : everyCheck),
+    kind: z.enum(servicesWhere),
+    ...(servicesWhere[0] === 'command' ? commandCheckKeys : commonCheckKeys),
     ...settings(SETTINGS),
   }),
 );
 type KindSchema = (typeof kindSchemas)[number];
 
 // The compiler loses which settings belong to which name when it goes through the list of kinds.
-const anyKind = z.discriminatedUnion('kind', kindSchemas as [KindSchema, ...KindSchema[]]) as z.ZodType<
+const rawCheckSchema = z.discriminatedUnion(
+  'kind',
+  kindSchemas as [KindSchema, ...KindSchema[]],
+) as z.ZodType<
   CheckSpec & { readonly slow?: number; readonly interval?: number; readonly timeout?: number },
   WrittenCheck
 >;
 
 const NEVER_SLOW_MS = 60_000;
 
-export const checkSchema = anyKind.transform(({ slow, interval, timeout, ...written }, context) => {
-  const check: CheckSpec = slow === undefined ? written : { ...written, slowMs: slow };
+export const checkSchema = rawCheckSchema.transform(({ slow, interval, timeout, ...input }, context) => {
+  const check: CheckSpec = slow === undefined ? input : { ...input, slowMs: slow };
   if (check.kind === 'command') {
     const [intervalMs, timeoutMs] = [interval ?? COMMAND_INTERVAL_MS, timeout ?? COMMAND_TIMEOUT_MS];
     const refuse = (message: string, remedy: string): void =>
@@ -157,28 +172,28 @@ export const checkSchema = anyKind.transform(({ slow, interval, timeout, ...writ
     if (intervalMs < COMMAND_LIMITS.minIntervalMs)
       refuse('runs too often', 'write an interval of at least 1s');
     if (timeoutMs > COMMAND_LIMITS.maxTimeoutMs) refuse('may run too long', 'write a timeout of at most 1m');
-    // A command's duration includes the wait for an ssh session, so it is not judged unless the file asks for that.
+    // A command's duration includes the wait for an ssh session, so it is not evaluated unless the file asks for that.
     return { slowMs: NEVER_SLOW_MS, ...check, port: NO_PORT, intervalMs, timeoutMs };
   }
-  const mistake = kindOf(check).mistake?.(check);
-  if (mistake !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...mistake) });
+  const error = kindOf(check).mistake?.(check);
+  if (error !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...error) });
   // A site's front page is a real request, which costs more than a health check and may take longer.
   return check.site === undefined ? check : { ...DOOR_SCHEDULE, ...check };
 });
 
 const excerptSchema = z.string().min(1).max(20_000);
 
-const ofUnits = (written: string | readonly string[]): Pick<Service, 'unit' | 'moreUnits'> => {
-  if (typeof written === 'string') return { unit: written };
-  const [unit = '', ...moreUnits] = written;
+const unitFields = (input: string | readonly string[]): Pick<Service, 'unit' | 'moreUnits'> => {
+  if (typeof input === 'string') return { unit: input };
+  const [unit = '', ...moreUnits] = input;
   return moreUnits.length === 0 ? { unit } : { unit, moreUnits };
 };
 
 type Units = { readonly unit: string | readonly string[] } & UnitDependencies;
 
 /** For `scope: user`: marks the service's unit, and all units that it refers to, as user units. */
-const ofAccount = ({ unit, after, requires, wants }: Units) => ({
-  ...ofUnits([unit].flat().map(userUnit)),
+const userUnitFields = ({ unit, after, requires, wants }: Units) => ({
+  ...unitFields([unit].flat().map(userUnit)),
   after: after.map(userUnit),
   requires: requires.map(userUnit),
   wants: wants.map(userUnit),
@@ -194,13 +209,15 @@ const needSchema = orWord(
 );
 export type Need = Readonly<z.output<typeof needSchema>>;
 
-const ofNeeds = (all: readonly Need[]): Pick<Service, 'needs' | 'mayNeed' | 'sameNode' | 'backendNeeds'> => {
-  const names = (isMeant: (need: Need) => boolean | undefined) =>
-    all.filter(isMeant).map(({ service }) => service);
-  const [mayNeed, sameNode] = [names((need) => need.guess), names((need) => need.sameNode)];
-  const backendNeeds = all.flatMap(({ service, backends }) => (backends ? { service, backends } : []));
+const dependencyFields = (
+  needs: readonly Need[],
+): Pick<Service, 'needs' | 'mayNeed' | 'sameNode' | 'backendNeeds'> => {
+  const servicesWhere = (predicate: (need: Need) => boolean | undefined) =>
+    needs.filter(predicate).map(({ service }) => service);
+  const [mayNeed, sameNode] = [servicesWhere((need) => need.guess), servicesWhere((need) => need.sameNode)];
+  const backendNeeds = needs.flatMap(({ service, backends }) => (backends ? { service, backends } : []));
   return {
-    needs: names((need) => !need.guess),
+    needs: servicesWhere((need) => !need.guess),
     ...(mayNeed.length > 0 && { mayNeed }),
     ...(sameNode.length > 0 && { sameNode }),
     ...(backendNeeds.length > 0 && { backendNeeds }),
@@ -232,9 +249,9 @@ const serviceSchema = strict({
   ({ data, start, timeoutStart, restartAfter, scope, ...service }): WrittenService => ({
     ...service,
     title: service.title ?? service.name,
-    ...ofUnits(service.unit),
-    ...ofNeeds(service.needs),
-    ...(scope === 'user' ? ofAccount(service) : {}),
+    ...unitFields(service.unit),
+    ...dependencyFields(service.needs),
+    ...(scope === 'user' ? userUnitFields(service) : {}),
     ...(data === undefined ? {} : { dataDir: data }),
     startMs: start,
     ...(timeoutStart === undefined ? {} : { timeoutStartMs: timeoutStart }),

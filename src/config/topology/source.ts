@@ -1,4 +1,6 @@
 /** Parses YAML, checks it against a zod schema, and converts every error to a Problem with its line. */
+
+import type { YAMLMap } from 'yaml';
 import { isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, stringify } from 'yaml';
 import * as z from 'zod';
 import { tryRead } from '../../lib/try-read.ts';
@@ -35,10 +37,10 @@ export const checkedText = (isValid: (text: string) => boolean, message: string,
 
 const SECRET = /pass(?:wor[dt]|phrase|wd)?$|secret|token|credential|api_?key/iu;
 
-const remedyFor = (key: string, known: readonly string[]): string =>
+const remedyFor = (key: string, knownKeys: readonly string[]): string =>
   SECRET.test(key)
     ? 'remove it: no secret belongs in this file; ssh asks its agent or you, and TLS keys are files of their own'
-    : suggestName(key, known);
+    : suggestName(key, knownKeys);
 
 /** An object that allows only these keys. For an unknown key, the remedy names the nearest known one. */
 export const strict = <S extends z.ZodRawShape>(shape: S) =>
@@ -69,70 +71,81 @@ export const parseYaml = <T>(source: {
 }): Parsed<T> => {
   const lines = new LineCounter();
   const document = parseDocument(source.text, { lineCounter: lines, prettyErrors: false });
-  const at = (offset: number): Pick<Problem, 'file' | 'line' | 'column'> => {
+  const positionAt = (offset: number): Pick<Problem, 'file' | 'line' | 'column'> => {
     const { line, col } = lines.linePos(offset);
     return { file: source.file, line: Math.max(1, line), column: Math.max(1, col) };
   };
   const problemAt: ProblemAt = (path, message, remedy, part = 'value') => ({
-    ...at(offsetOf(document.contents, path, part)),
+    ...positionAt(offsetOf(document.contents, path, part)),
     path: formatPath(path),
     message,
     remedy,
   });
 
-  const complaints = [...document.errors, ...document.warnings];
-  const tooDeep = complaints.find(({ message }) => /stack (?:size|overflow)/iu.test(message));
+  const yamlErrors = [...document.errors, ...document.warnings];
+  const tooDeep = yamlErrors.find(({ message }) => /stack (?:size|overflow)/iu.test(message));
   if (tooDeep !== undefined) {
     // Further errors are only consequences of this one.
     const remedy = 'reduce the nesting: nothing in this file is nested more than a few levels';
-    return refused([{ ...at(tooDeep.pos[0]), path: '', message: 'is nested too deeply to be read', remedy }]);
+    return refused([
+      { ...positionAt(tooDeep.pos[0]), path: '', message: 'is nested too deeply to be read', remedy },
+    ]);
   }
-  if (complaints.length > 0) {
-    const problems = complaints.map((complaint) => ({
-      ...at(complaint.pos[0]),
+  if (yamlErrors.length > 0) {
+    const problems = yamlErrors.map((error) => ({
+      ...positionAt(error.pos[0]),
       path: '',
-      message: complaint.message,
+      message: error.message,
       remedy: 'correct the YAML: indentation, quotes and colons are the usual causes',
     }));
     return refused(problems);
   }
 
   // Limits aliases, so that a small file cannot expand to a huge one.
-  const plain = tryRead((): unknown => document.toJS({ maxAliasCount: 100 }));
-  if (!plain.ok) return refused([problemAt([], plain.why, 'write the values out instead of using aliases')]);
-  const result = source.schema.safeParse(plain.value, { reportInput: true });
-  if (result.success) return { ok: true, value: result.data, written: plain.value, problemAt };
+  const rawValue = tryRead((): unknown => document.toJS({ maxAliasCount: 100 }));
+  if (!rawValue.ok)
+    return refused([problemAt([], rawValue.why, 'write the values out instead of using aliases')]);
+  const result = source.schema.safeParse(rawValue.value, { reportInput: true });
+  if (result.success) return { ok: true, value: result.data, written: rawValue.value, problemAt };
   return refused(result.error.issues.flatMap((issue) => problemsOf(issue, problemAt)));
+};
+
+const findPair = (map: YAMLMap, key: PropertyKey) =>
+  map.items.find((item) => isScalar(item.key) && String(item.key.value) === String(key));
+
+const childOf = (node: Node | null, key: PropertyKey): unknown => {
+  if (isMap(node)) return findPair(node, key)?.value;
+  return isSeq(node) ? node.items[Number(key)] : undefined;
 };
 
 /** The position of a path in the text; for a missing value, that of its parent. */
 const offsetOf = (root: Node | null, path: Path, part: 'value' | 'key'): number => {
   let node = root;
   let offset = node?.range?.[0] ?? 0;
-  path.forEach((key, index) => {
-    if (isMap(node)) {
-      const pair = node.items.find((item) => isScalar(item.key) && String(item.key.value) === String(key));
-      const isLast = index === path.length - 1;
-      if (isLast && part === 'key' && isScalar(pair?.key)) offset = pair.key.range?.[0] ?? offset;
-      node = isNode(pair?.value) ? pair.value : null;
-      if (isLast && part === 'key') return;
-    } else if (isSeq(node)) {
-      const item = node.items[Number(key)];
-      node = isNode(item) ? item : null;
-    } else {
-      node = null;
+  for (const [index, key] of path.entries()) {
+    if (part === 'key' && index === path.length - 1 && isMap(node)) {
+      const keyNode = findPair(node, key)?.key;
+      return isScalar(keyNode) ? (keyNode.range?.[0] ?? offset) : offset;
     }
+    const child = childOf(node, key);
+    node = isNode(child) ? child : null;
     offset = node?.range?.[0] ?? offset;
-  });
+  }
   return offset;
 };
 
 const formatPath = (path: Path): string =>
-  path.reduce<string>(
-    (text, part) =>
-      typeof part === 'number' ? `${text}[${part}]` : text === '' ? String(part) : `${text}.${String(part)}`,
-    '',
-  );
+  path.reduce<string>((text, part) => {
+    if (typeof part === 'number') return `${text}[${part}]`;
+    return text === '' ? String(part) : `${text}.${String(part)}`;
+  }, '');
+
+/** Names a value by its key. The item of a list is named with the list: services[1]. */
+const nameAt = (path: Path): string => {
+  const key = path.at(-1);
+  if (key === undefined) return 'the file';
+  return typeof key === 'number' ? formatPath(path) : String(key);
+};
 
 const quote = (value: unknown, name: string): string => {
   if (value === null || typeof value === 'object') return `"${name}"`;
@@ -148,31 +161,30 @@ const problemsOf = (issue: z.core.$ZodIssue, problemAt: ProblemAt): Problem[] =>
       problemAt([...path, key], `unknown key "${key}"`, remedies[index] ?? 'remove it', 'key'),
     );
   }
-  const last = path.at(-1);
-  // The item of a list is named with the list: services[1].
-  const name = last === undefined ? 'the file' : typeof last === 'number' ? formatPath(path) : String(last);
+  const name = nameAt(path);
   // For a union with a discriminator, the path names the discriminator key, but the input is the whole object.
-  const isOfKey = issue.code === 'invalid_union' && 'discriminator' in issue;
-  const written = isOfKey && typeof input === 'object' && input !== null ? Reflect.get(input, name) : input;
-  if (written === undefined) return [problemAt(path, `"${name}" is missing`, `add "${name}:" here`)];
+  const isDiscriminatorIssue = issue.code === 'invalid_union' && 'discriminator' in issue;
+  const value =
+    isDiscriminatorIssue && typeof input === 'object' && input !== null ? Reflect.get(input, name) : input;
+  if (value === undefined) return [problemAt(path, `"${name}" is missing`, `add "${name}:" here`)];
   const [message = '', remedy] = issue.message.split('\n');
-  if (remedy !== undefined) return [problemAt(path, `${quote(written, name)} ${message}`, remedy)];
-  const oneOf = (values: readonly unknown[]): Problem[] => {
+  if (remedy !== undefined) return [problemAt(path, `${quote(value, name)} ${message}`, remedy)];
+  const notOneOf = (values: readonly unknown[]): Problem[] => {
     const allowed = values.map(String);
-    const text = `${quote(written, name)} is none of ${allowed.join(', ')}`;
-    return [problemAt(path, text, suggestName(String(written), allowed))];
+    const text = `${quote(value, name)} is none of ${allowed.join(', ')}`;
+    return [problemAt(path, text, suggestName(String(value), allowed))];
   };
-  if (issue.code === 'invalid_value') return oneOf(issue.values);
+  if (issue.code === 'invalid_value') return notOneOf(issue.values);
   // Every other union has a message of its own; these are distinguished by a key such as "kind".
   if (issue.code === 'invalid_union')
-    return oneOf('options' in issue && Array.isArray(issue.options) ? issue.options : []);
+    return notOneOf('options' in issue && Array.isArray(issue.options) ? issue.options : []);
   if (issue.code !== 'invalid_type')
-    return [problemAt(path, `${quote(written, name)}: ${message}`, `correct "${name}"`)];
-  const type = TYPE_WORDS[issue.expected] ?? `a ${issue.expected}`;
+    return [problemAt(path, `${quote(value, name)}: ${message}`, `correct "${name}"`)];
+  const type = TYPE_LABELS[issue.expected] ?? `a ${issue.expected}`;
   return [problemAt(path, `"${name}" must be ${type}`, `write ${type}`)];
 };
 
-const TYPE_WORDS: Readonly<Record<string, string>> = {
+const TYPE_LABELS: Readonly<Record<string, string>> = {
   array: 'a list',
   object: 'a block of keys and values',
   record: 'a block of keys and values',

@@ -19,7 +19,7 @@ const MANAGER = `${SYSTEMD}.Manager`;
 const MANAGER_PATH = '/org/freedesktop/systemd1';
 /** The unique bus names. systemd is the first client of its bus, and an ssh login is a later one. */
 const SYSTEMD_NAME = ':1.0';
-const OWN_NAME = ':1.7';
+const CLIENT_NAME = ':1.7';
 const SERVER_ID = 'd1e5a2b36c74489fa0b1c2d3e4f50617';
 
 export type BridgeOptions = {
@@ -36,13 +36,13 @@ export class Bridge {
   /** The systemd instance of this connection. A reboot replaces the instance and ends the connection. */
   readonly #manager: Manager | undefined;
   /** The incomplete line of the SASL authentication; undefined after BEGIN. */
-  #login: string | undefined = '';
+  #partialAuthLine: string | undefined = '';
   #serial = 0;
   #isSubscribed = false;
   #lastJobSeq = 0;
   #seenChanges = -1;
   #seenReloads = 0;
-  #seen = new Map<string, string>();
+  #lastFingerprints = new Map<string, string>();
   #ended = false;
 
   constructor(options: BridgeOptions) {
@@ -54,8 +54,8 @@ export class Bridge {
   feed(chunk: Buffer): void {
     if (this.#ended) return;
     try {
-      const bytes = this.#login === undefined ? chunk : this.#logIn(chunk);
-      for (const frame of this.#frames.feed(bytes)) this.#call(decodeMessage(frame));
+      const bytes = this.#partialAuthLine === undefined ? chunk : this.#authenticate(chunk);
+      for (const frame of this.#frames.feed(bytes)) this.#handleCall(decodeMessage(frame));
     } catch {
       this.#end(1);
     }
@@ -81,9 +81,16 @@ export class Bridge {
         this.#signal({ path: MANAGER_PATH, interface: MANAGER, member: 'Reloading' }, 'b', [isReloading]);
       }
     }
-    for (const [name, now] of this.#fingerprints(shell)) {
-      const unit = this.#seen.get(name) === now ? undefined : manager.unit(name);
-      this.#seen.set(name, now);
+    this.#signalUnitChanges(shell);
+    // As of systemd 246 a unit's change is sent before the end of its job.
+    this.#signalJobEvents(manager);
+  }
+
+  #signalUnitChanges(shell: Shell): void {
+    const { manager } = shell;
+    for (const [name, fingerprint] of this.#fingerprints(shell)) {
+      const unit = this.#lastFingerprints.get(name) === fingerprint ? undefined : manager.unit(name);
+      this.#lastFingerprints.set(name, fingerprint);
       if (unit === undefined) continue;
       const path = `${MANAGER_PATH}/unit/${busLabel(name)}`;
       const header = { path, interface: `${BUS}.Properties`, member: 'PropertiesChanged' };
@@ -92,7 +99,9 @@ export class Bridge {
         this.#signal(header, 'sa{sv}as', ['org.freedesktop.systemd1.Service', serviceState(unit), []]);
       this.#signal(header, 'sa{sv}as', ['org.freedesktop.systemd1.Unit', unitState(shell, unit), []]);
     }
-    // As of systemd 246 a unit's change is sent before the end of its job.
+  }
+
+  #signalJobEvents(manager: Manager): void {
     for (const { seq, id, unit, result } of manager.queue.eventsAfter(this.#lastJobSeq)) {
       this.#lastJobSeq = seq;
       const isNew = result === undefined;
@@ -120,21 +129,21 @@ export class Bridge {
   }
 
   /** Answers the lines of the SASL authentication, and returns the bytes after BEGIN. */
-  #logIn(chunk: Buffer): Buffer {
+  #authenticate(chunk: Buffer): Buffer {
     // latin1 keeps one character per byte: what follows the login is binary.
-    let text = (this.#login ?? '') + chunk.toString('latin1');
+    let text = (this.#partialAuthLine ?? '') + chunk.toString('latin1');
     for (let end = text.indexOf('\n'); end !== -1; end = text.indexOf('\n')) {
       const line = text.slice(0, end).replace(/^\0/u, '').trimEnd();
       text = text.slice(end + 1);
       if (line === 'BEGIN') {
-        this.#login = undefined;
+        this.#partialAuthLine = undefined;
         return Buffer.from(text, 'latin1');
       }
       if (line === 'AUTH EXTERNAL') this.#writeLine('DATA');
       else if (line === 'DATA') this.#writeLine(`OK ${SERVER_ID}`);
       else this.#writeLine('ERROR');
     }
-    this.#login = text;
+    this.#partialAuthLine = text;
     return Buffer.alloc(0);
   }
 
@@ -143,7 +152,7 @@ export class Bridge {
   }
 
   /** Every call is accepted. Match rules are ignored, because the console asks for all signals that are sent here. */
-  #call(message: Message): void {
+  #handleCall(message: Message): void {
     if (message.member === 'Subscribe') this.#subscribe(message);
     else this.#reply(message, BUS);
   }
@@ -159,14 +168,14 @@ export class Bridge {
     this.#isSubscribed = true;
     this.#seenChanges = shell.manager.changes;
     this.#seenReloads = shell.manager.reloads;
-    this.#seen = new Map(this.#fingerprints(shell));
+    this.#lastFingerprints = new Map(this.#fingerprints(shell));
     this.#lastJobSeq = shell.manager.queue.eventsAfter(0).at(-1)?.seq ?? 0;
     this.#reply(message, SYSTEMD_NAME);
   }
 
   #reply({ serial }: Message, sender: string, errorName?: string): void {
     const type = errorName === undefined ? MESSAGE_TYPE.reply : MESSAGE_TYPE.error;
-    this.#send({ type, sender, destination: OWN_NAME, replySerial: serial, errorName });
+    this.#send({ type, sender, destination: CLIENT_NAME, replySerial: serial, errorName });
   }
 
   #signal(signal: Signal, signature: string, body: readonly unknown[]): void {

@@ -22,19 +22,19 @@ const TTL_SECONDS = 5;
 
 /** Returns the response to a DNS query; undefined if the packet is not a query. */
 export const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
-  const read = tryRead(() => decode(query));
-  if (!read.ok) return undefined;
-  const packet = read.value;
+  const decoded = tryRead(() => decode(query));
+  if (!decoded.ok) return undefined;
+  const packet = decoded.value;
   const question = packet.questions?.[0];
   if (packet.type !== 'query' || question === undefined) return undefined;
-  const known = question.name.toLowerCase() === spec.query.toLowerCase();
-  const asked = known && question.type === spec.type;
+  const isKnownName = question.name.toLowerCase() === spec.query.toLowerCase();
+  const hasRecord = isKnownName && question.type === spec.type;
   return encode({
     type: 'response',
     id: packet.id ?? 0,
-    flags: AUTHORITATIVE_ANSWER | (known ? 0 : NXDOMAIN),
+    flags: AUTHORITATIVE_ANSWER | (isKnownName ? 0 : NXDOMAIN),
     questions: [question],
-    answers: asked
+    answers: hasRecord
       ? [{ type: spec.type, name: question.name, ttl: TTL_SECONDS, data: spec.address ?? '' }]
       : [],
   });
@@ -53,18 +53,18 @@ export const dnsPort = ({ runner, node, service, spec, port }: DnsOptions): Port
     socket = undefined;
   };
   const bind = (): Socket => {
-    const created = createSocket('udp4', (query, from) => {
+    const newSocket = createSocket('udp4', (query, from) => {
       runner.sync();
-      const answer = socket === created && state() === 'open' && dnsAnswer(query, spec);
-      if (answer) created.send(answer, from.port, from.address);
+      const response = socket === newSocket && state() === 'open' && dnsAnswer(query, spec);
+      if (response) newSocket.send(response, from.port, from.address);
     });
-    created.on('error', () => {
-      if (socket !== created) return;
+    newSocket.on('error', () => {
+      if (socket !== newSocket) return;
       close();
       retry = setTimeout(reflect, RETRY_MS);
     });
-    bound = new Promise((resolve) => created.once('listening', resolve).once('close', resolve));
-    return created.bind({ port, address: LOOPBACK, exclusive: true });
+    bound = new Promise((resolve) => newSocket.once('listening', resolve).once('close', resolve));
+    return newSocket.bind({ port, address: LOOPBACK, exclusive: true });
   };
   const reflect = (): void => {
     if (state() === 'closed') close();

@@ -32,7 +32,7 @@ const NOT_FOUND = { status: 404, contentType: 'application/json', body: '{"error
 
 export const httpsPorts = ({ runner, node, endpoints, certificate }: HttpsOptions): readonly PortServer[] => {
   const { world } = runner;
-  const answer = (request: IncomingMessage, response: ServerResponse): void => {
+  const handleRequest = (request: IncomingMessage, response: ServerResponse): void => {
     runner.sync();
     const { service = '', specs } = endpoints.find(({ port }) => port === request.socket.localPort) ?? {};
     const reply = (): void => {
@@ -55,8 +55,8 @@ export const httpsPorts = ({ runner, node, endpoints, certificate }: HttpsOption
 
   let server: Promise<Server> | undefined;
   const serve = (socket: Socket): void => {
-    server ??= certificate().then((issued) =>
-      createServer({ ...issued, keepAliveTimeout: KEEP_ALIVE_MS }, answer)
+    server ??= certificate().then((keyPair) =>
+      createServer({ ...keyPair, keepAliveTimeout: KEEP_ALIVE_MS }, handleRequest)
         .on('tlsClientError', (_, client) => client.destroy())
         .on('clientError', (_, client) => client.destroy()),
     );

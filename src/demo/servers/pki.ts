@@ -35,13 +35,13 @@ export const createPki = async (nowMs: number): Promise<Pki> => {
   const x509 = await import('@peculiar/x509');
   const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
     webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const at = (days: number): Date => new Date(nowMs + days * DAY_MS);
+  const daysFromNow = (days: number): Date => new Date(nowMs + days * DAY_MS);
   const caKeys = await newKeys();
   const ca = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
     name: 'CN=plasmatop demo CA',
-    notBefore: at(-100),
-    notAfter: at(400),
+    notBefore: daysFromNow(-100),
+    notAfter: daysFromNow(400),
     signingAlgorithm: ALGORITHM,
     keys: caKeys,
     extensions: [
@@ -57,8 +57,8 @@ export const createPki = async (nowMs: number): Promise<Pki> => {
       serialNumber: serialNumber(),
       subject: `CN=${node}`,
       issuer: ca.subject,
-      notBefore: at(from),
-      notAfter: at(to),
+      notBefore: daysFromNow(from),
+      notAfter: daysFromNow(to),
       signingAlgorithm: ALGORITHM,
       publicKey: keys.publicKey,
       signingKey: caKeys.privateKey,

@@ -17,17 +17,17 @@ export type PortServer = {
   readonly close: () => void;
 };
 
-type GateMode = 'open' | 'closed' | 'silent' | 'shut';
+type PortMode = 'open' | 'closed' | 'silent' | 'shut';
 
-/** `modeNow` says how the port should behave. `onConnection` is called with each connection while it is open. */
+/** `desiredMode` says how the port should behave. `onConnection` is called with each connection while it is open. */
 export const tcpPort = (
   port: number,
-  modeNow: () => GateMode,
+  desiredMode: () => PortMode,
   onConnection: (socket: Socket) => void,
 ): PortServer => {
   const sockets = new Set<Socket>();
   let server: Server | undefined;
-  let mode: GateMode = 'closed';
+  let mode: PortMode = 'closed';
   let listening: Promise<unknown> = Promise.resolve();
 
   const accept = (socket: Socket): void => {
@@ -39,17 +39,17 @@ export const tcpPort = (
   };
   const listen = (): Server => {
     // Nagle's delay would add 40 ms to every answer of an ssh session.
-    const created = createServer({ noDelay: true }, accept).on('error', () => {
-      if (server !== created) return;
+    const newServer = createServer({ noDelay: true }, accept).on('error', () => {
+      if (server !== newServer) return;
       server = undefined;
-      setTimeout(() => enter(mode), RETRY_MS).unref();
+      setTimeout(() => setMode(mode), RETRY_MS).unref();
     });
     listening = new Promise((resolve) => {
-      for (const event of ['listening', 'error', 'close']) created.once(event, resolve);
+      for (const event of ['listening', 'error', 'close']) newServer.once(event, resolve);
     });
-    return created.listen({ port, host: LOOPBACK, exclusive: true });
+    return newServer.listen({ port, host: LOOPBACK, exclusive: true });
   };
-  const enter = (next: GateMode): void => {
+  const setMode = (next: PortMode): void => {
     const isListening = next === 'open' || next === 'silent';
     if (!isListening) server?.close();
     server = isListening ? (server ?? listen()) : undefined;
@@ -59,5 +59,5 @@ export const tcpPort = (
     if (next === 'silent') for (const socket of sockets) socket.pause();
     mode = next;
   };
-  return { reflect: () => enter(modeNow()), settled: () => listening, close: () => enter('closed') };
+  return { reflect: () => setMode(desiredMode()), settled: () => listening, close: () => setMode('closed') };
 };

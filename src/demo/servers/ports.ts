@@ -5,10 +5,10 @@ import { createServer } from 'node:net';
 
 export const LOOPBACK = '127.0.0.1';
 
-const LOWEST = 10_000;
+const LOWEST_PORT = 10_000;
 /** The ephemeral range begins at this port or above on Linux, macOS and Windows. */
-const HIGHEST = 32_768;
-const SLOT = 64;
+const HIGHEST_PORT = 32_768;
+const PORTS_PER_SLOT = 64;
 
 export type Closable = EventEmitter & { readonly close: () => unknown };
 
@@ -29,15 +29,15 @@ const isFree = (socket: Closable): Promise<boolean> => isListening(socket).final
  * try the same port, even while one of them has closed it because its unit is down. `randomShare` is in [0, 1).
  */
 export async function* freePorts(randomShare: number, claims: Closable[]): AsyncGenerator<number, never> {
-  const length = Math.floor((HIGHEST - LOWEST) / SLOT);
-  const slots = Array.from({ length }, (_, index) => LOWEST + index * SLOT);
+  const length = Math.floor((HIGHEST_PORT - LOWEST_PORT) / PORTS_PER_SLOT);
+  const slots = Array.from({ length }, (_, index) => LOWEST_PORT + index * PORTS_PER_SLOT);
   // Each demo begins at a random slot, so that two seldom try the same one.
-  const from = Math.floor(randomShare * slots.length);
-  for (const first of [...slots.slice(from), ...slots.slice(0, from)]) {
-    const claim = bindUdp(first);
+  const firstSlot = Math.floor(randomShare * slots.length);
+  for (const firstPort of [...slots.slice(firstSlot), ...slots.slice(0, firstSlot)]) {
+    const claim = bindUdp(firstPort);
     claims.push(claim);
     if (!(await isListening(claim))) continue;
-    for (let port = first + 1; port < first + SLOT; port += 1)
+    for (let port = firstPort + 1; port < firstPort + PORTS_PER_SLOT; port += 1)
       if ((await isFree(listenTcp(port))) && (await isFree(bindUdp(port)))) yield port;
   }
   throw new Error('no free ports on loopback for the demo');

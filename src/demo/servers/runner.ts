@@ -15,7 +15,7 @@ export class Runner {
   readonly #listeners = new Set<() => void>();
   /** A world time, with the monotonic and the wall time at that moment. */
   #anchor: { readonly worldMs: number; readonly monotonicMs: number; readonly wallMs: number };
-  #seen = -1;
+  #lastChangeCount = -1;
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
 
@@ -51,8 +51,8 @@ export class Runner {
     if (this.#stopped) return;
     const { worldMs, monotonicMs } = this.#anchor;
     this.world.advance(worldMs + (this.#clock.monotonic() - monotonicMs) * this.#speed);
-    if (this.#seen !== this.world.changes) {
-      this.#seen = this.world.changes;
+    if (this.#lastChangeCount !== this.world.changes) {
+      this.#lastChangeCount = this.world.changes;
       for (const listener of [...this.#listeners]) listener();
     }
     clearTimeout(this.#timer);

@@ -49,6 +49,9 @@ export type SshOptions = {
   readonly clientKey: ParsedKey;
 };
 
+const CTRL_C = 0x03;
+const EXIT_INTERRUPTED = 130;
+
 /** A client with the key may log in under any such name; any other name becomes `ops`. */
 const ACCOUNT = /^[a-z_][a-z0-9_-]{0,31}$/u;
 
@@ -59,22 +62,22 @@ export class SshNode {
 
   constructor(options: SshOptions) {
     this.#options = options;
-    const modeNow = () => {
+    const desiredMode = () => {
       const { power = 'off', manager } = options.runner.world.node(options.node) ?? {};
       return manager?.isRescue ? 'shut' : ({ up: 'open', off: 'closed', gone: 'silent' } as const)[power];
     };
-    this.port = tcpPort(options.port, modeNow, (socket) => this.#serve(socket));
+    this.port = tcpPort(options.port, desiredMode, (socket) => this.#serve(socket));
   }
 
   #serve(socket: Socket): void {
     const { ssh2, hostKey } = this.#options;
     this.#server ??= new ssh2.Server({ hostKeys: [hostKey], ident: 'plasmatop-demo' }, (client) =>
-      this.#greet(client),
+      this.#acceptClient(client),
     );
     this.#server.injectSocket(socket);
   }
 
-  #greet(client: Connection): void {
+  #acceptClient(client: Connection): void {
     client.on('error', () => client.end());
     let user = '';
     client.on('authentication', (context) => {
@@ -105,7 +108,7 @@ export class SshNode {
     session.on('env', (accept) => accept?.());
     session.on('window-change', (accept) => accept?.());
     session.on('exec', (accept, _, { command }) => this.#exec(accept(), command, pty, user));
-    session.on('shell', (accept) => this.#interact(accept(), pty, user));
+    session.on('shell', (accept) => this.#runLoginShell(accept(), pty, user));
   }
 
   #shell(user: string): Shell | undefined {
@@ -117,35 +120,35 @@ export class SshNode {
 
   #exec(channel: ServerChannel, command: string, pty: boolean, user: string): void {
     this.#options.runner.sync();
-    if (isBridge(command)) this.#bridge(channel, user);
-    else if (command === SHARED_SHELL) this.#share(channel, user);
-    else this.#runOne(channel, command, pty, user);
+    if (isBridge(command)) this.#runBridge(channel, user);
+    else if (command === SHARED_SHELL) this.#runSharedShell(channel, user);
+    else this.#runSingleCommand(channel, command, pty, user);
   }
 
-  #runOne(channel: ServerChannel, command: string, pty: boolean, user: string): void {
-    const stop = this.#run(channel, command, pty, user, (code) => exit(channel, code));
+  #runSingleCommand(channel: ServerChannel, command: string, pty: boolean, user: string): void {
+    const stop = this.#runScript(channel, command, pty, user, (code) => exit(channel, code));
     channel.on('close', stop);
     channel.on('error', stop);
     // With a pty Ctrl-C arrives as a byte; without one the client closes the channel.
     channel.on('data', (data: Buffer) => {
-      if (!pty || !data.includes(3)) return;
+      if (!pty || !data.includes(CTRL_C)) return;
       stop();
-      exit(channel, 130);
+      exit(channel, EXIT_INTERRUPTED);
     });
   }
 
   /** Simulates the console's shared shell: runs each line, and prints the end marker with the exit code. */
-  #share(channel: ServerChannel, user: string): void {
-    runLines(channel, (line, ended) =>
-      this.#run(channel, line, false, user, (code) => {
+  #runSharedShell(channel: ServerChannel, user: string): void {
+    runLines(channel, (line, onEnd) =>
+      this.#runScript(channel, line, false, user, (code) => {
         channel.write(`\n${OVER} ${code}\n`);
-        ended(code, false);
+        onEnd(code, false);
       }),
     );
   }
 
   /** Simulates `systemd-stdio-bridge` until one side ends the connection. */
-  #bridge(channel: ServerChannel, user: string): void {
+  #runBridge(channel: ServerChannel, user: string): void {
     const bridge = new Bridge({
       shell: () => this.#shell(user),
       write: (bytes) => channel.write(bytes),
@@ -162,7 +165,13 @@ export class SshNode {
    * Runs a script and writes its output, now and after each change of the world, until the script ends. Returns the
    * function that stops this.
    */
-  #run(channel: ServerChannel, script: string, pty: boolean, user: string, ended: LineEnded): () => void {
+  #runScript(
+    channel: ServerChannel,
+    script: string,
+    pty: boolean,
+    user: string,
+    onEnd: LineEnded,
+  ): () => void {
     const { runner } = this.#options;
     runner.sync();
     const run = new ScriptRun(script, () => this.#shell(user));
@@ -172,7 +181,7 @@ export class SshNode {
       stopped = true;
       unsubscribe();
     };
-    const check = (): void => {
+    const flushOutput = (): void => {
       // A command may still be in the buffer when its client has left.
       if (stopped || channel.writableEnded) return;
       const { out, err, code } = run.poll();
@@ -183,21 +192,21 @@ export class SshNode {
       }
       stop();
       // The client may disconnect as soon as it has the exit code, so all output is sent first.
-      channel.write(forTerminal(out), () => ended(code, run.exited));
+      channel.write(forTerminal(out), () => onEnd(code, run.exited));
     };
-    const unsubscribe = runner.subscribe(check);
-    check();
+    const unsubscribe = runner.subscribe(flushOutput);
+    flushOutput();
     // The command may have changed the world: a sync updates the ports at once.
     if (!stopped) runner.sync();
     else setImmediate(() => runner.sync());
     return stop;
   }
 
-  #interact(channel: ServerChannel, pty: boolean, user: string): void {
+  #runLoginShell(channel: ServerChannel, pty: boolean, user: string): void {
     const { node } = this.#options;
     const greeting = `This is ${node} of plasmatop's demo: a simulated node. "help" lists what works here.`;
     if (pty) channel.write(`${greeting}\r\n`);
     const prompt = pty ? `${user}@${node}:~$ ` : undefined;
-    runLines(channel, (line, ended) => this.#run(channel, line, pty, user, ended), prompt);
+    runLines(channel, (line, onEnd) => this.#runScript(channel, line, pty, user, onEnd), prompt);
   }
 }

@@ -4,7 +4,7 @@ import type { ServerChannel } from 'ssh2';
 /** Called after a line has ended, and never synchronously. `exited` is true after `exit`. */
 export type LineEnded = (code: number, exited: boolean) => void;
 /** Starts a line, and returns a function that interrupts it. */
-type RunLine = (line: string, ended: LineEnded) => () => void;
+type RunLine = (line: string, onEnd: LineEnded) => () => void;
 
 const ESCAPE_SEQUENCE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|O?.)?/gu;
 const [CTRL_C, CTRL_D] = ['\x03', '\x04'];
@@ -19,17 +19,19 @@ export const exit = (channel: ServerChannel, code: number): void => {
  * raw, so this function echoes, and handles backspace, Ctrl-C and Ctrl-D.
  */
 export const runLines = (channel: ServerChannel, run: RunLine, prompt?: string): void => {
-  const waiting: string[] = [];
-  let typed = '';
+  const queuedLines: string[] = [];
+  let currentLine = '';
   let lastCode = 0;
   let hasInputEnded = false;
   /** Set while a line runs. */
   let interrupt: (() => void) | undefined;
-  const echo = (text = ''): void => void (prompt && channel.write(text));
+  const echo = (text = ''): void => {
+    if (prompt) channel.write(text);
+  };
 
   const runNext = (): void => {
     if (interrupt !== undefined || channel.writableEnded) return;
-    const line = waiting.shift();
+    const line = queuedLines.shift();
     if (line === undefined) {
       if (hasInputEnded) exit(channel, lastCode);
       return;
@@ -37,7 +39,8 @@ export const runLines = (channel: ServerChannel, run: RunLine, prompt?: string):
     const interruptLine = run(line, (code, exited) => {
       if (interrupt !== interruptLine) return;
       if (exited) return exit(channel, code);
-      [interrupt, lastCode] = [undefined, code];
+      interrupt = undefined;
+      lastCode = code;
       echo(prompt);
       runNext();
     });
@@ -45,26 +48,28 @@ export const runLines = (channel: ServerChannel, run: RunLine, prompt?: string):
   };
   const submit = (): void => {
     echo('\r\n');
-    waiting.push(typed);
-    typed = '';
+    queuedLines.push(currentLine);
+    currentLine = '';
     runNext();
   };
   const endInput = (): void => {
-    if (typed !== '') submit();
+    if (currentLine !== '') submit();
     hasInputEnded = true;
     runNext();
   };
   const edit = (key: string): void => {
     if (key === CTRL_C) {
       interrupt?.();
-      [interrupt, typed, waiting.length] = [undefined, '', 0];
+      interrupt = undefined;
+      currentLine = '';
+      queuedLines.length = 0;
       echo(`^C\r\n${prompt}`);
-    } else if (key === CTRL_D && typed === '') endInput();
+    } else if (key === CTRL_D && currentLine === '') endInput();
     else if (key === '\x7f' || key === '\b') {
-      if (typed !== '') echo('\b \b');
-      typed = [...typed].slice(0, -1).join('');
+      if (currentLine !== '') echo('\b \b');
+      currentLine = [...currentLine].slice(0, -1).join('');
     } else if (key >= ' ') {
-      typed += key;
+      currentLine += key;
       echo(key);
     }
   };
@@ -74,7 +79,7 @@ export const runLines = (channel: ServerChannel, run: RunLine, prompt?: string):
       if (channel.writableEnded) return;
       if (key === '\n') submit();
       else if (prompt) edit(key);
-      else typed += key;
+      else currentLine += key;
     }
   });
   channel.on('end', endInput);

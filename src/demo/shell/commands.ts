@@ -83,13 +83,13 @@ const ps: Command = (shell, args) => {
 };
 
 const processStat = (shell: Shell, path: string): string | undefined => {
-  const found = processesOf(shell).find(({ pid }) => path === `/proc/${pid}/stat`);
-  const ticks = found && Math.round(unitCpuMs(shell.node, found.unit, uptimeMs(shell)) / 10);
-  return found && `${found.pid} (${found.name}) S ${'0 '.repeat(10)}${ticks} 0\n`;
+  const process = processesOf(shell).find(({ pid }) => path === `/proc/${pid}/stat`);
+  const ticks = process && Math.round(unitCpuMs(shell.node, process.unit, uptimeMs(shell)) / 10);
+  return process && `${process.pid} (${process.name}) S ${'0 '.repeat(10)}${ticks} 0\n`;
 };
 
 /** Returns the contents of a file on the node; undefined if it does not exist. */
-const file = (shell: Shell, path: string): string | undefined => {
+const readFile = (shell: Shell, path: string): string | undefined => {
   switch (path) {
     case '/proc/uptime': {
       const seconds = uptimeMs(shell) / 1000;
@@ -107,8 +107,8 @@ const file = (shell: Shell, path: string): string | undefined => {
     }
     case '/proc/pressure/cpu': {
       // Tasks wait for the CPU more often as the load grows.
-      const [now, minute, longer] = loads(shell);
-      return `some avg10=${now} avg60=${minute} avg300=${longer} total=91237712\n`;
+      const [load1, load5, load15] = loads(shell);
+      return `some avg10=${load1} avg60=${load5} avg300=${load15} total=91237712\n`;
     }
     case '/proc/sys/kernel/random/boot_id':
       return `${shell.manager.bootId}\n`;
@@ -123,10 +123,10 @@ const file = (shell: Shell, path: string): string | undefined => {
 
 /** `grep -s -e PATTERN… FILE…`; a pattern is a plain text, or a dot for every line. */
 const grep: Command = (shell, args) => {
-  const patterns = args.flatMap((word, index) => (args[index - 1] === '-e' ? [word] : []));
-  const files = args.filter((word, index) => !word.startsWith('-') && args[index - 1] !== '-e');
+  const patterns = args.flatMap((arg, index) => (args[index - 1] === '-e' ? [arg] : []));
+  const files = args.filter((arg, index) => !arg.startsWith('-') && args[index - 1] !== '-e');
   const lines = files.flatMap((path) =>
-    (file(shell, path) ?? '')
+    (readFile(shell, path) ?? '')
       .split('\n')
       .filter((line) => line !== '' && patterns.some((pattern) => pattern === '.' || line.includes(pattern)))
       .map((line) => `${files.length > 1 ? `${path}:` : ''}${line}\n`),
@@ -138,19 +138,17 @@ const grep: Command = (shell, args) => {
 const df: Command = (shell, args) =>
   done(
     args.includes('--output=file,target')
-      ? [
-          'File Mounted on',
-          ...args.filter((word) => word.startsWith('/')).map((path) => `${path} /`),
-          '',
-        ].join('\n')
+      ? ['File Mounted on', ...args.filter((arg) => arg.startsWith('/')).map((path) => `${path} /`), ''].join(
+          '\n',
+        )
       : `Filesystem     1K-blocks    Avail  Inodes   IFree Mounted on\n/dev/vda1       ${DISK_KIB} ${freeDiskKib(shell)} 2621440 2498112 /\n`,
   );
 
 const cat: Command = (shell, args) => {
   let out = '';
   let err = '';
-  for (const path of args.filter((word) => word !== '--')) {
-    const text = file(shell, path);
+  for (const path of args.filter((arg) => arg !== '--')) {
+    const text = readFile(shell, path);
     if (text === undefined) err += `cat: ${path}: No such file or directory\n`;
     else out += text;
   }
@@ -158,7 +156,7 @@ const cat: Command = (shell, args) => {
 };
 
 const sha256sum: Command = (shell, args) =>
-  done(args.map((path) => `${hash('sha256', file(shell, path) ?? '')}  ${path}\n`).join(''));
+  done(args.map((path) => `${hash('sha256', readFile(shell, path) ?? '')}  ${path}\n`).join(''));
 
 const date: Command = (shell, args) => {
   const wallMs = shell.wallMs(shell.world.nowMs);
@@ -167,7 +165,7 @@ const date: Command = (shell, args) => {
   return done(`${systemdDate(wallMs)}\n`);
 };
 
-const PATH = /^(?:\/usr)?\/s?bin\//u;
+const BIN_PREFIX = /^(?:\/usr)?\/s?bin\//u;
 
 /**
  * `sudo -n`, `sudo --`, `sudo -n -l -- COMMAND`. Every account may run everything, unless the scenario has sudoers for
@@ -175,27 +173,29 @@ const PATH = /^(?:\/usr)?\/s?bin\//u;
  */
 const sudo: Command = (shell, args) => {
   const { user } = shell;
-  const from = args.findIndex((word) => !word.startsWith('-'));
-  const rest = from < 0 ? [] : args.slice(from);
+  const commandIndex = args.findIndex((arg) => !arg.startsWith('-'));
+  const commandArgv = commandIndex < 0 ? [] : args.slice(commandIndex);
   // No account of the demo has a password, so any will do.
-  if (rest.length === 0) return args.includes('-v') ? done('') : failed('usage: sudo -n command\n', 1);
-  const allowed = shell.world.scenario.sudoers?.get(shell.node);
-  const may = allowed === undefined || (rest[0] === 'systemctl' && allowed.includes(rest[1] ?? ''));
-  const isListing = args.slice(0, from).includes('-l');
-  const path = `/usr/bin/${(rest[0] ?? '').replace(PATH, '')}`;
-  const command = `${isListing ? 'list ' : ''}${[path, ...rest.slice(1)].join(' ')}`;
+  if (commandArgv.length === 0) return args.includes('-v') ? done('') : failed('usage: sudo -n command\n', 1);
+  const allowedVerbs = shell.world.scenario.sudoers?.get(shell.node);
+  const isAllowed =
+    allowedVerbs === undefined ||
+    (commandArgv[0] === 'systemctl' && allowedVerbs.includes(commandArgv[1] ?? ''));
+  const isListing = args.slice(0, commandIndex).includes('-l');
+  const path = `/usr/bin/${(commandArgv[0] ?? '').replace(BIN_PREFIX, '')}`;
+  const command = `${isListing ? 'list ' : ''}${[path, ...commandArgv.slice(1)].join(' ')}`;
   const log = (refusal: string): void => {
-    const where = `PWD=/home/${user} ; USER=root ; COMMAND=${command}`;
-    shell.manager.logSession('sudo', `${user.padStart(8)} : ${refusal}${where}`);
+    const details = `PWD=/home/${user} ; USER=root ; COMMAND=${command}`;
+    shell.manager.logSession('sudo', `${user.padStart(8)} : ${refusal}${details}`);
   };
   // `sudo -l` needs no password for an account that may run some command without one.
-  if (!may && !(isListing && allowed.length > 0)) {
+  if (!isAllowed && !(isListing && allowedVerbs.length > 0)) {
     log('a password is required ; ');
     return failed('sudo: a password is required\n', 1);
   }
   log('');
-  if (isListing) return may ? done(`/usr/bin/${rest.join(' ')}\n`) : done('', 1);
-  return runCommand({ ...shell, user: 'root' }, rest);
+  if (isListing) return isAllowed ? done(`/usr/bin/${commandArgv.join(' ')}\n`) : done('', 1);
+  return runCommand({ ...shell, user: 'root' }, commandArgv);
 };
 
 const id: Command = (shell, args) =>
@@ -294,12 +294,14 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
 const ASSIGNMENT = /^[A-Za-z_]\w*=/u;
 
 /** Runs one command. Assignments before it are accepted and ignored. */
-export const runCommand = (shell: Shell, words: readonly string[]): Reply => {
-  const from = words.findIndex((word) => !ASSIGNMENT.test(word));
-  const [name = '', ...args] = from < 0 ? [] : words.slice(from);
+export const runCommand = (shell: Shell, argv: readonly string[]): Reply => {
+  const commandIndex = argv.findIndex((arg) => !ASSIGNMENT.test(arg));
+  const [name = '', ...args] = commandIndex < 0 ? [] : argv.slice(commandIndex);
   if (name === '') return done('');
   try {
-    return COMMANDS.get(name.replace(PATH, ''))?.(shell, args) ?? failed(`sh: 1: ${name}: not found\n`, 127);
+    return (
+      COMMANDS.get(name.replace(BIN_PREFIX, ''))?.(shell, args) ?? failed(`sh: 1: ${name}: not found\n`, 127)
+    );
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return failed(`${error.message}\n`, 1);

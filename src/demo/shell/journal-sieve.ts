@@ -9,16 +9,17 @@ export type Kept = { readonly entry: JournalEntry; readonly manager: Manager };
 
 /** The boots that `--boot` names, oldest first; all without that option. */
 const chosenBoots = (shell: Shell, boot: string | undefined): readonly Manager[] => {
-  const all: Manager[] = [];
-  for (let at: Manager | undefined = shell.manager; at !== undefined; at = at.before) all.push(at);
-  if (boot === undefined) return all.toReversed();
-  const found = all[-Number(boot)];
-  if (found !== undefined) return [found];
+  const newestFirst: Manager[] = [];
+  for (let manager: Manager | undefined = shell.manager; manager !== undefined; manager = manager.before)
+    newestFirst.push(manager);
+  if (boot === undefined) return newestFirst.toReversed();
+  const match = newestFirst[-Number(boot)];
+  if (match !== undefined) return [match];
   throw new UsageError(`Data from the specified boot (${boot}) is not available: No such boot ID in journal`);
 };
 
 /** Parses the two forms of a time that the console sends, `-600s` and `@1700000000.5`, into wall time, ms. */
-const timeOf = (text: string, nowMs: number): number => {
+const parseTime = (text: string, nowMs: number): number => {
   if (/^-\d+s$/u.test(text)) return nowMs + Number.parseInt(text, 10) * 1000;
   if (/^@[\d.]+$/u.test(text)) return Number(text.slice(1)) * 1000;
   throw new UsageError(`Failed to parse timestamp: ${text}`);
@@ -78,16 +79,16 @@ export const fieldsOf = (entry: JournalEntry): Fields => {
 const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolean) => {
   if (matches.length === 0) return () => true;
   const alternatives: string[][] = [[]];
-  for (const word of matches) {
-    if (word === '+') alternatives.push([]);
-    else if (/^[A-Z_][A-Z0-9_]*=/u.test(word)) alternatives.at(-1)?.push(word);
-    else throw new UsageError(`Failed to add match '${word}': Invalid argument`);
+  for (const term of matches) {
+    if (term === '+') alternatives.push([]);
+    else if (/^[A-Z_][A-Z0-9_]*=/u.test(term)) alternatives.at(-1)?.push(term);
+    else throw new UsageError(`Failed to add match '${term}': Invalid argument`);
   }
   return (entry) => {
     const fields: Fields = { ...fieldsOf(entry), MESSAGE_ID: messageIdOf(entry) };
     return alternatives.some((terms) =>
-      [...Map.groupBy(terms, (word) => word.split('=')[0] ?? '')].every(([name, same]) =>
-        same.includes(`${name}=${fields[name] ?? ''}`),
+      [...Map.groupBy(terms, (term) => term.split('=')[0] ?? '')].every(([name, fieldTerms]) =>
+        fieldTerms.includes(`${name}=${fields[name] ?? ''}`),
       ),
     );
   };
@@ -98,14 +99,14 @@ const matcherOf = (matches: readonly string[]): ((entry: JournalEntry) => boolea
  * the present boot. `matches`: `FIELD=VALUE`, with `+` between alternatives. Throws a `UsageError`.
  */
 export const sieveOf = (shell: Shell, options: Options, matches: readonly string[]) => {
-  const last = (name: string): string | undefined => options.get(name)?.at(-1);
+  const lastValue = (name: string): string | undefined => options.get(name)?.at(-1);
   const units = loadedUnits(shell, (options.get('unit') ?? []).map(unitName));
-  const boots = chosenBoots(shell, last('boot'));
-  const priority = Number(last('priority') ?? 7);
-  const [fromMs = -Infinity, untilMs = Infinity] = [last('since'), last('until')].map((text) =>
-    text === undefined ? undefined : timeOf(text, shell.wallMs(shell.world.nowMs)),
+  const boots = chosenBoots(shell, lastValue('boot'));
+  const priority = Number(lastValue('priority') ?? 7);
+  const [fromMs = -Infinity, untilMs = Infinity] = [lastValue('since'), lastValue('until')].map((text) =>
+    text === undefined ? undefined : parseTime(text, shell.wallMs(shell.world.nowMs)),
   );
-  const pattern = patternOf(last('grep'));
+  const pattern = patternOf(lastValue('grep'));
   const isMatched = matcherOf(matches);
   const isSelected = (entry: JournalEntry): boolean =>
     entry.priority <= priority &&

@@ -48,12 +48,12 @@ const shortLine = (shell: Shell, { entry }: Kept): string =>
   `${shortDate(shell.wallMs(entry.atMs))} ${shell.node} ${entry.identifier}[${entry.pid}]: ${entry.message}`;
 
 /** One entry as JSON, with all its fields unless `fields` names some. */
-const jsonLine = (shell: Shell, kept: Kept, fields?: readonly string[]): string => {
-  const all = jsonFields(shell, kept);
-  if (fields === undefined) return JSON.stringify(all);
+const jsonLine = (shell: Shell, bootEntry: Kept, fields?: readonly string[]): string => {
+  const allFields = jsonFields(shell, bootEntry);
+  if (fields === undefined) return JSON.stringify(allFields);
   // journalctl always prints the address fields.
   const isPrinted = (name: string) => fields.includes(name) || name.startsWith('__') || name === '_BOOT_ID';
-  return JSON.stringify(Object.fromEntries(Object.entries(all).filter(([name]) => isPrinted(name))));
+  return JSON.stringify(Object.fromEntries(Object.entries(allFields).filter(([name]) => isPrinted(name))));
 };
 
 const FOLLOW_LINES = 10;
@@ -61,8 +61,8 @@ const FOLLOW_LINES = 10;
 /** Runs `journalctl` with these arguments. Throws a `UsageError`. */
 export const journalctl = (shell: Shell, args: readonly string[]): Reply => {
   // The value of `--boot` is optional.
-  const explicit = args.map((word) => (word === '--boot' ? '--boot=0' : word));
-  const { options, rest } = readOptions('journalctl', explicit, SPEC);
+  const normalisedArgs = args.map((arg) => (arg === '--boot' ? '--boot=0' : arg));
+  const { options, rest } = readOptions('journalctl', normalisedArgs, SPEC);
   const isJson = options.get('output')?.at(-1) === 'json';
   const follow = options.has('follow');
   const lines = options.get('lines')?.at(-1) ?? (follow ? String(FOLLOW_LINES) : 'all');
@@ -71,19 +71,25 @@ export const journalctl = (shell: Shell, args: readonly string[]): Reply => {
   const select = sieveOf(shell, options, rest);
   const entries = select();
   if (options.has('grep') && entries.length === 0) return failed('', 1);
-  const chosen = lines === 'all' ? entries : entries.slice(Math.max(0, entries.length - Number(lines)));
-  const ordered = options.has('reverse') ? chosen.toReversed() : chosen;
+  const lastEntries = lines === 'all' ? entries : entries.slice(Math.max(0, entries.length - Number(lines)));
+  const ordered = options.has('reverse') ? lastEntries.toReversed() : lastEntries;
   const print = (list: readonly Kept[]): string =>
-    list.map((kept) => `${isJson ? jsonLine(shell, kept, fields) : shortLine(shell, kept)}\n`).join('');
+    list
+      .map((bootEntry) => `${isJson ? jsonLine(shell, bootEntry, fields) : shortLine(shell, bootEntry)}\n`)
+      .join('');
   if (!follow) return done(ordered.length === 0 && !isJson ? '-- No entries --\n' : print(ordered));
   const { journal } = shell.manager;
-  let seen: number | undefined;
+  let printedSeq: number | undefined;
+  const unprintedEntries = (): readonly Kept[] => {
+    if (printedSeq === undefined) return ordered;
+    return printedSeq === journal.lastSeq ? [] : select(printedSeq);
+  };
   return {
     kind: 'pending',
     poll: () => {
-      const fresh = seen === undefined ? ordered : seen === journal.lastSeq ? [] : select(seen);
-      seen = journal.lastSeq;
-      return { out: print(fresh), err: '' };
+      const newEntries = unprintedEntries();
+      printedSeq = journal.lastSeq;
+      return { out: print(newEntries), err: '' };
     },
   };
 };

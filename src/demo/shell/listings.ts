@@ -22,7 +22,8 @@ const passes = (filter: readonly string[], ...values: string[]): boolean =>
   filter.length === 0 || values.some((value) => filter.includes(value));
 
 export const listUnits = (shell: Shell, patterns: readonly UnitName[], options: Options): Reply => {
-  const [{ manager }, names] = [shell, loadedUnits(shell, patterns)];
+  const { manager } = shell;
+  const names = loadedUnits(shell, patterns);
   const states = options.has('failed') ? ['failed'] : (options.get('state') ?? []);
   const types = options.get('type') ?? [];
   const listsIdle = options.has('all') || states.length > 0;
@@ -39,20 +40,20 @@ export const listUnits = (shell: Shell, patterns: readonly UnitName[], options: 
 const GLYPHS = { active: '●', activating: '●', deactivating: '●', failed: '×', inactive: '○' };
 
 /** `systemctl status` of one unit, without its log. Exit code: 0 active, 3 not active, 4 no such unit. */
-export const statusText = (shell: Shell, [asked = '']: readonly UnitName[]): Reply => {
-  const unit = shell.manager.unit(asked);
-  if (unit === undefined) return failed(`Unit ${asked} could not be found.\n`, 4);
+export const statusText = (shell: Shell, [requestedUnit = '']: readonly UnitName[]): Reply => {
+  const unit = shell.manager.unit(requestedUnit);
+  if (unit === undefined) return failed(`Unit ${requestedUnit} could not be found.\n`, 4);
   const { name, description, kind } = unit.definition;
   const since = unit.stateChangeMs;
   const result = unit.result === 'success' ? '' : ` (Result: ${unit.result})`;
-  const when =
+  const sinceText =
     since === undefined
       ? ''
       : ` since ${systemdDate(shell.wallMs(since))}; ${formatAge(shell.world.nowMs - since)} ago`;
   const lines = [
     `${GLYPHS[unit.active]} ${name} - ${description}`,
     `     Loaded: loaded (/etc/systemd/system/${name}; ${kind === 'target' ? 'static' : 'enabled; preset: enabled'})`,
-    `     Active: ${unit.active} (${unit.sub})${result}${when}`,
+    `     Active: ${unit.active} (${unit.sub})${result}${sinceText}`,
   ];
   if (unit.pid > 0) lines.push(`   Main PID: ${unit.pid} (${unit.definition.identifier})`);
   if (unit.statusText !== '') lines.push(`     Status: "${unit.statusText}"`);

@@ -15,21 +15,21 @@ const declare = (names: string, type: 'boolean' | 'string') => {
 
 /** Returns the options, and the other arguments as `rest`. Throws a `UsageError`. */
 export const readOptions = (program: string, args: readonly string[], { flags, values }: OptionSpec) => {
-  const known = new Map([
-    ...flags.map((one) => declare(one, 'boolean')),
-    ...values.map((one) => declare(one, 'string')),
+  const knownOptions = new Map([
+    ...flags.map((names) => declare(names, 'boolean')),
+    ...values.map((names) => declare(names, 'string')),
   ]);
   // The strict mode would refuse a value that begins with a dash, as in `--since -2h`.
   const parsed = parseArgs({
     args: [...args],
-    options: Object.fromEntries(known),
+    options: Object.fromEntries(knownOptions),
     strict: false,
     tokens: true,
   });
   const options = new Map<string, readonly string[]>();
   for (const { name, rawName, value } of parsed.tokens.filter((token) => token.kind === 'option')) {
-    if (!known.has(name)) throw new UsageError(`${program}: unrecognized option '${rawName}'`);
-    if (known.get(name)?.type === 'string' && value === undefined)
+    if (!knownOptions.has(name)) throw new UsageError(`${program}: unrecognized option '${rawName}'`);
+    if (knownOptions.get(name)?.type === 'string' && value === undefined)
       throw new UsageError(`${program}: option '${rawName}' requires an argument`);
     options.set(name, [...(options.get(name) ?? []), value ?? '']);
   }

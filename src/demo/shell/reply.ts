@@ -33,8 +33,8 @@ export const failed = (err: string, code: number, out = ''): Reply => ({ kind: '
 export class UsageError extends Error {}
 
 /** `chainfire` means chainfire.service, as systemctl reads it. */
-export const unitName = (word: string): UnitName =>
-  /\.(?:service|target|socket|mount|timer|path|slice|scope)$/u.test(word) ? word : `${word}.service`;
+export const unitName = (name: string): UnitName =>
+  /\.(?:service|target|socket|mount|timer|path|slice|scope)$/u.test(name) ? name : `${name}.service`;
 
 /** The node's monotonic clock at a world time, ms. The kernel took 1.8 s before systemd began. */
 export const monotonicMs = (manager: Manager, worldMs: number): number => worldMs - manager.bootAtMs + 1800;

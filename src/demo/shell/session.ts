@@ -9,8 +9,8 @@ export class ScriptRun {
   readonly #shell: () => Shell | undefined;
   readonly #commands: ShellCommand[];
   #current: { readonly command: ShellCommand; readonly reply: Reply } | undefined;
-  #code = 0;
-  #refusal: string | undefined;
+  #exitCode = 0;
+  #syntaxError: string | undefined;
   /** True once the script has run `exit`, which also ends an interactive shell. */
   exited = false;
 
@@ -19,16 +19,16 @@ export class ScriptRun {
     const parsed = parseScript(script);
     this.#shell = shell;
     this.#commands = parsed.ok ? [...parsed.commands] : [];
-    this.#refusal = parsed.ok ? undefined : `${parsed.message}\n`;
+    this.#syntaxError = parsed.ok ? undefined : `${parsed.message}\n`;
   }
 
   /** Everything written since the last call; `code` is given once, when the script has ended. */
   poll(): Output {
-    if (this.#refusal !== undefined) return { out: '', err: this.#refusal, code: 2 };
+    if (this.#syntaxError !== undefined) return { out: '', err: this.#syntaxError, code: 2 };
     let out = '';
     let err = '';
     for (;;) {
-      if (this.#current === undefined && !this.#begin()) return { out, err, code: this.#code };
+      if (this.#current === undefined && !this.#startNextCommand()) return { out, err, code: this.#exitCode };
       if (this.#current === undefined) return { out, err };
       const { command, reply } = this.#current;
       const output: Output = reply.kind === 'done' ? reply : reply.poll();
@@ -36,31 +36,34 @@ export class ScriptRun {
       if (command.stderr === 'err') err += output.err;
       else if (command.stderr === 'out' && command.stdout === 'out') out += output.err;
       if (output.code === undefined) return { out, err };
-      this.#code = output.code;
+      this.#exitCode = output.code;
       this.#current = undefined;
     }
   }
 
   /** Starts a command. `sh -c SCRIPT` runs as a script of its own. */
-  #reply(shell: Shell, words: readonly string[]): Reply {
+  #startCommand(shell: Shell, argv: readonly string[]): Reply {
     // flock needs no lock here: its command ends before any other begins.
-    if (words[0] === 'flock') return this.#reply(shell, words.slice(words[1] === '-w' ? 4 : 2));
+    if (argv[0] === 'flock') return this.#startCommand(shell, argv.slice(argv[1] === '-w' ? 4 : 2));
     // `timeout -k 2 SECONDS COMMAND` wraps the operator's commands. Its limit is not simulated.
-    if (words[0] === 'timeout' && words[1] === '-k') return this.#reply(shell, words.slice(4));
-    const [name, flag, script, , ...args] = words;
-    if (name !== 'sh' || flag !== '-c' || script === undefined) return runCommand(shell, words);
+    if (argv[0] === 'timeout' && argv[1] === '-k') return this.#startCommand(shell, argv.slice(4));
+    const [name, flag, script, , ...args] = argv;
+    if (name !== 'sh' || flag !== '-c' || script === undefined) return runCommand(shell, argv);
     const inner = new ScriptRun(writtenOut(script, args), this.#shell);
     return { kind: 'pending', poll: () => inner.poll() };
   }
 
   /** Starts the next command whose `&&` or `||` lets it run; false at the end of the script. */
-  #begin(): boolean {
+  #startNextCommand(): boolean {
     for (let command = this.#commands.shift(); command !== undefined; command = this.#commands.shift()) {
-      if ((command.link === '&&' && this.#code !== 0) || (command.link === '||' && this.#code === 0))
+      if (
+        (command.operator === '&&' && this.#exitCode !== 0) ||
+        (command.operator === '||' && this.#exitCode === 0)
+      )
         continue;
       if (EXIT.has(command.words[0] ?? '')) {
         this.exited = true;
-        this.#code = command.words[1] === undefined ? this.#code : Number(command.words[1]) & 255;
+        this.#exitCode = command.words[1] === undefined ? this.#exitCode : Number(command.words[1]) & 255;
         return false;
       }
       const shell = this.#shell();
@@ -69,7 +72,7 @@ export class ScriptRun {
         this.#commands.unshift(command);
         return true;
       }
-      this.#current = { command, reply: this.#reply(shell, command.words) };
+      this.#current = { command, reply: this.#startCommand(shell, command.words) };
       return true;
     }
     return false;

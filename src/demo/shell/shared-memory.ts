@@ -1,16 +1,16 @@
 /** Simulates the symbolic links in a node's /dev/shm. All accounts share it, and a boot empties it. */
 import { done, failed, type Reply, type Shell } from './reply.ts';
 
-const PLACE = '/dev/shm';
+const SHM_FOLDER = '/dev/shm';
 
 /** The name of a file in the folder; undefined for any other path. */
 const nameOf = (path = ''): string | undefined =>
-  path.startsWith(`${PLACE}/`) ? path.slice(PLACE.length + 1) : undefined;
+  path.startsWith(`${SHM_FOLDER}/`) ? path.slice(SHM_FOLDER.length + 1) : undefined;
 
 /** `ln -sfT -- TEXT /dev/shm/NAME`. */
 export const ln = ({ manager, world }: Shell, [, , text = '', path]: readonly string[]): Reply => {
   const name = nameOf(path);
-  if (name === undefined) return failed(`ln: the demo has only ln -sfT -- TEXT ${PLACE}/NAME\n`, 1);
+  if (name === undefined) return failed(`ln: the demo has only ln -sfT -- TEXT ${SHM_FOLDER}/NAME\n`, 1);
   manager.shared.set(name, { text, atMs: world.nowMs });
   return done('');
 };
@@ -18,7 +18,7 @@ export const ln = ({ manager, world }: Shell, [, , text = '', path]: readonly st
 /** `rm -f -- /dev/shm/NAME`. */
 export const rm = ({ manager }: Shell, args: readonly string[]): Reply => {
   const name = nameOf(args.at(-1));
-  if (name === undefined) return failed(`rm: the demo has only rm -f -- ${PLACE}/NAME\n`, 1);
+  if (name === undefined) return failed(`rm: the demo has only rm -f -- ${SHM_FOLDER}/NAME\n`, 1);
   manager.shared.delete(name);
   return done('');
 };
@@ -29,17 +29,17 @@ export const find = (shell: Shell, args: readonly string[]): Reply => {
   // No search is needed, because the simulated systemd reports changed unit files itself.
   if (args.includes('-cnewer')) return done('');
   // The simulated /dev/shm has no folders.
-  if (args[0] === `${PLACE}/` && valueAfter('-type') === 'd') return done('');
+  if (args[0] === `${SHM_FOLDER}/` && valueAfter('-type') === 'd') return done('');
   if (args.includes('-ctime')) {
     const files = [...shell.manager.written];
     return done(files.map(([path, atMs]) => `${(shell.wallMs(atMs) / 1000).toFixed(9)} ${path}\n`).join(''));
   }
-  if (args[0] !== PLACE || !args.includes('-name') || !args.includes('-printf')) {
-    return failed(`find: the demo has find ${PLACE} -name 'NAME*' -printf FORMAT alone\n`, 1);
+  if (args[0] !== SHM_FOLDER || !args.includes('-name') || !args.includes('-printf')) {
+    return failed(`find: the demo has find ${SHM_FOLDER} -name 'NAME*' -printf FORMAT alone\n`, 1);
   }
   const prefix = valueAfter('-name').replace(/\*$/u, '');
-  const found = [...shell.manager.shared].filter(([name]) => name.startsWith(prefix));
-  const lines = found.map(
+  const symlinks = [...shell.manager.shared].filter(([name]) => name.startsWith(prefix));
+  const lines = symlinks.map(
     ([name, { text, atMs }]) => `${(shell.wallMs(atMs) / 1000).toFixed(9)} ${name} ${text}\n`,
   );
   return done(lines.join(''));

@@ -10,10 +10,12 @@ import { serviceState, type TypedProperty, unitState } from './unit-properties.t
 
 const SYSTEMD_VERSION = '252.39-1~deb12u2';
 
+const DEFAULT_TIMEOUT_MS = 90_000;
+
 type Property = readonly [name: string, value: string];
 
 /** Formats a time span as systemd does: `1min 30s`, `infinity`. */
-const span = (ms: number | undefined): string => {
+const formatSpan = (ms: number | undefined): string => {
   if (ms === undefined) return 'infinity';
   const minutes = Math.floor(ms / 60_000);
   const seconds = (ms % 60_000) / 1000;
@@ -22,33 +24,35 @@ const span = (ms: number | undefined): string => {
     .join(' ');
 };
 
-const yes = (value: boolean): string => (value ? 'yes' : 'no');
+const yesOrNo = (value: boolean): string => (value ? 'yes' : 'no');
 
 const asText = ([name, [, value]]: TypedProperty): Property =>
   name.endsWith('Timestamp')
     ? [name, value === 0 ? '' : systemdDate(Number(value) / 1000)]
     : [name, propertyText(name, value) ?? ''];
 
-const unitFileState = ({ definition, isEnabled }: Readonly<Unit>): string =>
-  definition.kind === 'target' ? 'static' : isEnabled ? 'enabled' : 'disabled';
+const unitFileState = ({ definition, isEnabled }: Readonly<Unit>): string => {
+  if (definition.kind === 'target') return 'static';
+  return isEnabled ? 'enabled' : 'disabled';
+};
 
 const serviceProperties = (unit: Readonly<Unit>): readonly Property[] => [
   ['Type', unit.definition.type ?? ''],
   ['Restart', unit.definition.restartSecMs === undefined ? 'no' : 'on-failure'],
-  ['RestartUSec', span(unit.definition.restartSecMs ?? 100)],
-  ['TimeoutStartUSec', span(unit.definition.timeoutStartMs)],
-  ['TimeoutStopUSec', span(90_000)],
-  ['RemainAfterExit', yes(unit.definition.remainAfterExit)],
+  ['RestartUSec', formatSpan(unit.definition.restartSecMs ?? 100)],
+  ['TimeoutStartUSec', formatSpan(unit.definition.timeoutStartMs)],
+  ['TimeoutStopUSec', formatSpan(DEFAULT_TIMEOUT_MS)],
+  ['RemainAfterExit', yesOrNo(unit.definition.remainAfterExit)],
 ];
 
 const accounting = (
   { node, world }: Shell,
   { pid, definition, processStartedMs = 0 }: Readonly<Unit>,
 ): readonly Property[] => {
-  const counted = (value: number): string => (pid === 0 ? '[not set]' : String(Math.round(value)));
+  const counterText = (value: number): string => (pid === 0 ? '[not set]' : String(Math.round(value)));
   return [
-    ['MemoryCurrent', counted(unitMemoryAt(node, definition.name, world.nowMs))],
-    ['CPUUsageNSec', counted(1e6 * unitCpuMs(node, definition.name, world.nowMs - processStartedMs))],
+    ['MemoryCurrent', counterText(unitMemoryAt(node, definition.name, world.nowMs))],
+    ['CPUUsageNSec', counterText(1e6 * unitCpuMs(node, definition.name, world.nowMs - processStartedMs))],
   ];
 };
 
@@ -56,6 +60,17 @@ const DAY_MS = 86_400_000;
 /** The dependencies that systemd adds to every service (DefaultDependencies=). */
 const DEFAULT_REQUIRES = ['sysinit.target', 'system.slice'];
 const DEFAULT_AFTER = ['basic.target', 'sysinit.target', 'systemd-journald.socket', 'system.slice'];
+
+/** The timers are due once a day, three hours apart. Other units have none of these properties. */
+const timerProperties = (shell: Shell, name: UnitName): readonly Property[] => {
+  if (!TIMERS.includes(name)) return [];
+  const offsetMs = (TIMERS.indexOf(name) * DAY_MS) / 8;
+  const nextMs = Math.ceil((shell.wallMs(shell.world.nowMs) - offsetMs) / DAY_MS) * DAY_MS + offsetMs;
+  return [
+    ['NextElapseUSecRealtime', systemdDate(nextMs)],
+    ['Unit', name.replace('.timer', '.service')],
+  ];
+};
 
 /** Properties of a unit, whether or not it exists. */
 export const unitProperties = (shell: Shell, name: UnitName): readonly Property[] => {
@@ -69,19 +84,20 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
     ...unitState(shell, unit).map(asText),
     ['FragmentPath', unit ? `/etc/systemd/system/${name}` : ''],
     ['UnitFileState', unit ? unitFileState(unit) : ''],
-    ['NeedDaemonReload', yes(unit !== undefined && manager.needsReload(name))],
+    ['NeedDaemonReload', yesOrNo(unit !== undefined && manager.needsReload(name))],
   ];
   if (unit === undefined)
-    return [...(isService ? [['TimeoutStartUSec', span(90_000)] as const] : []), ...identity, ...state];
+    return [
+      ...(isService ? [['TimeoutStartUSec', formatSpan(DEFAULT_TIMEOUT_MS)] as const] : []),
+      ...identity,
+      ...state,
+    ];
   const { definition } = unit;
-  const wantedBy = manager.units().filter((each) => each.definition.wants.includes(name));
-  const before = manager.units().filter((each) => each.definition.after.includes(name));
+  const wantedBy = manager.units().filter((other) => other.definition.wants.includes(name));
+  const before = manager.units().filter((other) => other.definition.after.includes(name));
   const timer = name.replace('.service', '.timer');
-  const offsetMs = (TIMERS.indexOf(name) * DAY_MS) / 8;
-  const nextMs = Math.ceil((shell.wallMs(shell.world.nowMs) - offsetMs) / DAY_MS) * DAY_MS + offsetMs;
   return [
-    ...(offsetMs < 0 ? [] : [['NextElapseUSecRealtime', systemdDate(nextMs)] as const]),
-    ...(offsetMs < 0 ? [] : [['Unit', name.replace('.timer', '.service')] as const]),
+    ...timerProperties(shell, name),
     ...(TIMERS.includes(timer) && isService ? [['TriggeredBy', timer] as const] : []),
     ...(isService ? [...serviceProperties(unit), ...accounting(shell, unit)] : []),
     ...identity,
@@ -91,15 +107,15 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
     ['BindsTo', ''],
     ['PartOf', ''],
     ['RequiredBy', (manager.graph.requiredBy.get(name) ?? []).join(' ')],
-    ['WantedBy', wantedBy.map((each) => each.definition.name).join(' ')],
-    ['Before', before.map((each) => each.definition.name).join(' ')],
+    ['WantedBy', wantedBy.map((other) => other.definition.name).join(' ')],
+    ['Before', before.map((other) => other.definition.name).join(' ')],
     ['After', [...definition.after, ...(isService ? DEFAULT_AFTER : [])].join(' ')],
     ...state,
-    ['CanReload', yes(canReload(name))],
+    ['CanReload', yesOrNo(canReload(name))],
     ['ReloadResult', 'success'],
-    ['StartLimitIntervalUSec', span(START_LIMIT_INTERVAL_MS)],
+    ['StartLimitIntervalUSec', formatSpan(START_LIMIT_INTERVAL_MS)],
     ['StartLimitBurst', String(START_LIMIT_BURST)],
-    ['AssertResult', yes(unit.invocation !== '')],
+    ['AssertResult', yesOrNo(unit.invocation !== '')],
   ];
 };
 
@@ -110,15 +126,15 @@ export const managerProperties = ({ manager }: Shell): readonly Property[] => [
 ];
 
 /**
- * The lines that `show` prints for one unit. If `wanted` is undefined these are all properties; unknown names print
+ * The lines that `show` prints for one unit. If `requestedNames` is undefined these are all properties; unknown names print
  * nothing.
  */
 export const printProperties = (
   properties: readonly Property[],
-  wanted: readonly string[] | undefined,
+  requestedNames: readonly string[] | undefined,
   valueOnly: boolean,
 ): string =>
   properties
-    .filter(([name]) => wanted === undefined || wanted.includes(name))
+    .filter(([name]) => requestedNames === undefined || requestedNames.includes(name))
     .map(([name, value]) => (valueOnly ? `${value}\n` : `${name}=${value}\n`))
     .join('');

@@ -16,7 +16,8 @@ export const waitingConnections = ({ world, node }: Shell): string =>
         const timers = `bytes_sent:${Math.round(world.nowMs)} lastsnd:${delayMs} lastrcv:${delayMs + 200}`;
         return Array.from(
           { length: WAITING_CONNECTIONS },
-          (_, at) => `ESTAB 0 0 127.0.0.1:${40_000 + at} 127.0.0.1:${port} ${cgroup}\n\t cubic ${timers}\n`,
+          (_, portOffset) =>
+            `ESTAB 0 0 127.0.0.1:${40_000 + portOffset} 127.0.0.1:${port} ${cgroup}\n\t cubic ${timers}\n`,
         );
       }),
     )

@@ -22,19 +22,19 @@ const jobFailure = (shell: Shell, unit: UnitName, result: JobResult): string => 
     signal: ' because a fatal signal was delivered to the control process',
     'start-limit-hit': ' because start of the service was attempted too often',
   };
-  const why = reasons[shell.manager.unit(unit)?.result ?? ''] ?? '';
-  return `Job for ${unit} failed${why}.\nSee "systemctl status ${unit}" and "journalctl -xeu ${unit}" for details.\n`;
+  const reason = reasons[shell.manager.unit(unit)?.result ?? ''] ?? '';
+  return `Job for ${unit} failed${reason}.\nSee "systemctl status ${unit}" and "journalctl -xeu ${unit}" for details.\n`;
 };
 
 /** Requests jobs for all units, then waits until each has ended: the exit code is 1 when one of them failed. */
 const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], options: Options): Reply => {
   let err = '';
   let code = 0;
-  let waiting: { readonly unit: UnitName; readonly job: number }[] = [];
+  let pendingJobs: { readonly unit: UnitName; readonly job: number }[] = [];
   for (const unit of units) {
     const reply = shell.world.request(shell.node, type, unit);
     if (reply?.kind === 'queued') {
-      if (reply.job !== undefined) waiting.push({ unit, job: reply.job });
+      if (reply.job !== undefined) pendingJobs.push({ unit, job: reply.job });
       continue;
     }
     err += `Failed to ${type} ${unit}: Unit ${reply?.unit ?? unit} not ${type === 'stop' ? 'loaded' : 'found'}.\n`;
@@ -46,7 +46,7 @@ const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], op
     poll: () => {
       let text = err;
       err = '';
-      waiting = waiting.filter(({ unit, job }) => {
+      pendingJobs = pendingJobs.filter(({ unit, job }) => {
         const result = shell.manager.queue.result(job);
         if (result === undefined) return true;
         if (result !== 'done') {
@@ -55,17 +55,18 @@ const changeUnits = (shell: Shell, type: JobType, units: readonly UnitName[], op
         }
         return false;
       });
-      return { out: '', err: text, ...(waiting.length === 0 ? { code } : {}) };
+      return { out: '', err: text, ...(pendingJobs.length === 0 ? { code } : {}) };
     },
   };
 };
 
-const endWith = (errors: readonly string[]): Reply => failed(errors.join(''), errors.length > 0 ? 1 : 0);
+const replyWithErrors = (errors: readonly string[]): Reply =>
+  failed(errors.join(''), errors.length > 0 ? 1 : 0);
 
 const resetFailed = (shell: Shell, units: readonly UnitName[]): Reply => {
-  const all = units.length > 0 ? units : shell.manager.units().map((unit) => unit.definition.name);
-  const missing = all.filter((unit) => !shell.world.resetFailed(shell.node, unit));
-  return endWith(
+  const targets = units.length > 0 ? units : shell.manager.units().map((unit) => unit.definition.name);
+  const missing = targets.filter((unit) => !shell.world.resetFailed(shell.node, unit));
+  return replyWithErrors(
     missing.map((unit) => `Failed to reset failed state of unit ${unit}: Unit ${unit} not loaded.\n`),
   );
 };
@@ -91,15 +92,15 @@ const adjust = (shell: Shell, verb: keyof typeof SETTINGS | 'reload', units: rea
 };
 
 const kill = (shell: Shell, units: readonly UnitName[], options: Options): Reply => {
-  const wanted = options.get('signal')?.at(-1) ?? 'TERM';
-  const signal = signalNumber(wanted);
-  if (signal === undefined) return failed(`Failed to parse signal string ${wanted}.\n`, 1);
+  const signalText = options.get('signal')?.at(-1) ?? 'TERM';
+  const signal = signalNumber(signalText);
+  if (signal === undefined) return failed(`Failed to parse signal string ${signalText}.\n`, 1);
   const missing = units.filter((unit) => shell.world.kill(shell.node, unit, signal) === 'not-found');
-  return endWith(missing.map((unit) => `Failed to kill unit ${unit}: Unit ${unit} not loaded.\n`));
+  return replyWithErrors(missing.map((unit) => `Failed to kill unit ${unit}: Unit ${unit} not loaded.\n`));
 };
 
 /** `*.service` stands for every loaded unit of that type; without `--all`, for those that are active. */
-const matching = (shell: Shell, name: string, isAll: boolean): readonly UnitName[] =>
+const expandPattern = (shell: Shell, name: string, isAll: boolean): readonly UnitName[] =>
   name.startsWith('*')
     ? shell.manager
         .units()
@@ -108,14 +109,16 @@ const matching = (shell: Shell, name: string, isAll: boolean): readonly UnitName
     : [name];
 
 const show = (shell: Shell, names: readonly string[], options: Options): Reply => {
-  const named = options.get('property') ?? [];
-  const bare = options.get('P') ?? [];
-  const wanted = [...named, ...bare].flatMap((list) => list.split(','));
-  const asked = wanted.length === 0 ? undefined : wanted;
-  const valueOnly = options.has('value') || bare.length > 0;
-  if (names.length === 0) return done(printProperties(managerProperties(shell), asked, valueOnly));
-  const units = names.flatMap((name) => matching(shell, name, options.has('all')));
-  return done(units.map((unit) => printProperties(unitProperties(shell, unit), asked, valueOnly)).join('\n'));
+  const propertyArgs = options.get('property') ?? [];
+  const valueOnlyArgs = options.get('P') ?? [];
+  const propertyNames = [...propertyArgs, ...valueOnlyArgs].flatMap((list) => list.split(','));
+  const filter = propertyNames.length === 0 ? undefined : propertyNames;
+  const valueOnly = options.has('value') || valueOnlyArgs.length > 0;
+  if (names.length === 0) return done(printProperties(managerProperties(shell), filter, valueOnly));
+  const units = names.flatMap((name) => expandPattern(shell, name, options.has('all')));
+  return done(
+    units.map((unit) => printProperties(unitProperties(shell, unit), filter, valueOnly)).join('\n'),
+  );
 };
 
 const isActive = (shell: Shell, units: readonly UnitName[]): Reply => {
@@ -150,19 +153,19 @@ type Verb = {
   readonly run: (shell: Shell, units: readonly UnitName[], options: Options) => Reply;
   readonly needsUnit?: true;
   /** For a verb that needs root: the action in "Failed to …" (`%` is the unit), and the exit code without polkit. */
-  readonly refusal?: readonly [what: string, code: number];
+  readonly refusal?: { readonly action: string; readonly code: number };
 };
 
 const jobVerb = (type: JobType): Verb => ({
   run: (shell, units, options) => changeUnits(shell, type, units, options),
   needsUnit: true,
-  refusal: [`${type} %`, 4],
+  refusal: { action: `${type} %`, code: 4 },
 });
 
 const adjustingVerb = (verb: Parameters<typeof adjust>[1]): Verb => ({
   run: (shell, units) => adjust(shell, verb, units),
   needsUnit: true,
-  refusal: verb === 'reload' ? ['reload %', 4] : [`${verb} unit %`, 1],
+  refusal: verb === 'reload' ? { action: 'reload %', code: 4 } : { action: `${verb} unit %`, code: 1 },
 });
 
 export const reboot = (shell: Shell): Reply => {
@@ -179,10 +182,10 @@ const VERBS: Readonly<Record<string, Verb>> = {
   disable: adjustingVerb('disable'),
   freeze: adjustingVerb('freeze'),
   thaw: adjustingVerb('thaw'),
-  kill: { run: kill, needsUnit: true, refusal: ['kill unit %', 1] },
-  'reset-failed': { run: resetFailed, refusal: ['reset failed state of unit %', 1] },
-  'daemon-reload': { run: daemonReload, refusal: ['reload daemon', 1] },
-  reboot: { run: reboot, refusal: ['reboot system', 1] },
+  kill: { run: kill, needsUnit: true, refusal: { action: 'kill unit %', code: 1 } },
+  'reset-failed': { run: resetFailed, refusal: { action: 'reset failed state of unit %', code: 1 } },
+  'daemon-reload': { run: daemonReload, refusal: { action: 'reload daemon', code: 1 } },
+  reboot: { run: reboot, refusal: { action: 'reboot system', code: 1 } },
   cat: { run: catUnits },
   show: { run: show },
   status: { run: statusText, needsUnit: true },
@@ -195,10 +198,13 @@ const VERBS: Readonly<Record<string, Verb>> = {
 const refusalOf = (shell: Shell, { refusal }: Verb, units: readonly UnitName[]): Reply | undefined => {
   const polkit = polkitOf(shell);
   if (refusal === undefined || isRoot(shell) || polkit === 'open') return undefined;
-  const [what, code] = refusal;
-  const why = polkit === 'absent' ? 'Access denied' : 'Interactive authentication required.';
-  const attempts = what.includes('%') ? units.map((unit) => what.replace('%', () => unit)) : [what];
-  return failed(attempts.map((one) => `Failed to ${one}: ${why}\n`).join(''), polkit === 'absent' ? code : 1);
+  const { action, code } = refusal;
+  const reason = polkit === 'absent' ? 'Access denied' : 'Interactive authentication required.';
+  const attempts = action.includes('%') ? units.map((unit) => action.replace('%', () => unit)) : [action];
+  return failed(
+    attempts.map((attempt) => `Failed to ${attempt}: ${reason}\n`).join(''),
+    polkit === 'absent' ? code : 1,
+  );
 };
 
 /** Runs `systemctl` with these arguments. Throws a `UsageError`. */

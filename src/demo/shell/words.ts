@@ -3,11 +3,11 @@
  * refused with a message that names it.
  */
 
-type Link = ';' | '&&' | '||';
+type Operator = ';' | '&&' | '||';
 
 export type ShellCommand = {
   /** The operator that joins this command to the one before it. */
-  readonly link: Link;
+  readonly operator: Operator;
   readonly words: readonly string[];
   readonly stdout: 'out' | 'null';
   readonly stderr: 'err' | 'out' | 'null';
@@ -19,46 +19,65 @@ export type Script =
 
 /** Blanks, line continuations and comments match without a group. `other` matches any unsupported character. */
 const TOKEN =
-  /(?<redirect>2>&1|[12]?>\s*\/dev\/null)(?![^\s;&|])|(?<next>&&|\|\||[;\n])|\\\n|\s|#[^\n]*|(?<word>(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\\$|[^\s;&|<>()'"\\])+)|(?<other>.)/gsu;
+  /(?<redirect>2>&1|[12]?>\s*\/dev\/null)(?![^\s;&|])|(?<separator>&&|\|\||[;\n])|\\\n|\s|#[^\n]*|(?<word>(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\\$|[^\s;&|<>()'"\\])+)|(?<other>.)/gsu;
 /** The quotes, escapes and expansions in a word, and those within double quotes. */
 const SPECIAL = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|\$\$|[$`]/gsu;
 const SPECIAL_IN_QUOTES = /\\(["\\$`])|\$\$|[$`]/gu;
 
-class Refusal extends Error {}
+class ShellSyntaxError extends Error {}
 
 /** The value of `$$`: any process ID will do. */
-const OWN_PID = '4711';
+const SHELL_PID = '4711';
 
-const refuse = (what: string): Refusal => new Refusal(`sh: 1: the demo's shell does not understand ${what}`);
+const unsupportedSyntax = (syntax: string): ShellSyntaxError =>
+  new ShellSyntaxError(`sh: 1: the demo's shell does not understand ${syntax}`);
 
 const expand = (sign: string): string => {
-  if (sign !== '$$') throw refuse(`"${sign}"`);
-  return OWN_PID;
+  if (sign !== '$$') throw unsupportedSyntax(`"${sign}"`);
+  return SHELL_PID;
 };
 
-const unquoted = (word: string): string =>
+const unquote = (word: string): string =>
   word.replace(SPECIAL, (part, single?: string, double?: string, escaped?: string) => {
-    if (double !== undefined) return double.replace(SPECIAL_IN_QUOTES, (sign, kept) => kept ?? expand(sign));
+    if (double !== undefined)
+      return double.replace(SPECIAL_IN_QUOTES, (sign, escapedCharacter) => escapedCharacter ?? expand(sign));
     // Before a line feed a backslash joins the lines; at the end of the text it is an ordinary character.
     return single ?? escaped?.replace('\n', '') ?? expand(part);
   });
 
-const emptyCommand = (link: Link): ShellCommand => ({ link, words: [], stdout: 'out', stderr: 'err' });
+const emptyCommand = (operator: Operator): ShellCommand => ({
+  operator,
+  words: [],
+  stdout: 'out',
+  stderr: 'err',
+});
 
-const commandsOf = (text: string): readonly ShellCommand[] => {
+const unexpectedCharacter = (character: string): ShellSyntaxError =>
+  character === '"' || character === "'"
+    ? new ShellSyntaxError('sh: 1: Syntax error: Unterminated quoted string')
+    : unsupportedSyntax(`"${character}"`);
+
+const withRedirect = (command: ShellCommand, redirect: string): ShellCommand => {
+  if (!redirect.startsWith('2')) return { ...command, stdout: 'null' };
+  return { ...command, stderr: redirect === '2>&1' ? 'out' : 'null' };
+};
+
+/** A line feed has the same meaning as a semicolon. */
+const operatorOf = (separator: string): Operator =>
+  separator === '&&' || separator === '||' ? separator : ';';
+
+const parseCommands = (text: string): readonly ShellCommand[] => {
   const commands: ShellCommand[] = [];
   let command = emptyCommand(';');
-  for (const { groups: { redirect, next, word, other } = {} } of text.matchAll(TOKEN)) {
-    if (other === '"' || other === "'") throw new Refusal('sh: 1: Syntax error: Unterminated quoted string');
-    if (other !== undefined) throw refuse(`"${other}"`);
-    if (word !== undefined) command = { ...command, words: [...command.words, unquoted(word)] };
-    if (redirect?.startsWith('2')) command = { ...command, stderr: redirect === '2>&1' ? 'out' : 'null' };
-    else if (redirect !== undefined) command = { ...command, stdout: 'null' };
-    if (next === undefined) continue;
-    const link = next === '&&' || next === '||' ? next : ';';
+  for (const { groups: { redirect, separator, word, other } = {} } of text.matchAll(TOKEN)) {
+    if (other !== undefined) throw unexpectedCharacter(other);
+    if (word !== undefined) command = { ...command, words: [...command.words, unquote(word)] };
+    if (redirect !== undefined) command = withRedirect(command, redirect);
+    if (separator === undefined) continue;
+    const operator = operatorOf(separator);
     if (command.words.length > 0) commands.push(command);
-    else if (link !== ';') throw new Refusal(`sh: 1: Syntax error: "${link}" unexpected`);
-    command = emptyCommand(command.words.length > 0 ? link : command.link);
+    else if (operator !== ';') throw new ShellSyntaxError(`sh: 1: Syntax error: "${operator}" unexpected`);
+    command = emptyCommand(command.words.length > 0 ? operator : command.operator);
   }
   return command.words.length > 0 ? [...commands, command] : commands;
 };
@@ -66,9 +85,9 @@ const commandsOf = (text: string): readonly ShellCommand[] => {
 /** The commands of a script, or the shell's error message. */
 export const parseScript = (text: string): Script => {
   try {
-    return { ok: true, commands: commandsOf(text) };
+    return { ok: true, commands: parseCommands(text) };
   } catch (error) {
-    if (error instanceof Refusal) return { ok: false, message: error.message };
+    if (error instanceof ShellSyntaxError) return { ok: false, message: error.message };
     throw error;
   }
 };

@@ -2,7 +2,7 @@
 import type { UnitName } from '../../model/topology.ts';
 import { type Job, type JobResult, type JobType, mergeJobTypes, mustWait, type UnitGraph } from './jobs.ts';
 
-const EVENTS_KEPT = 1000;
+const MAX_EVENTS = 1000;
 
 /** A job was queued, or has ended. */
 export type JobEvent = {
@@ -51,18 +51,19 @@ export class JobQueue {
   }
 
   /** Queues a job. If the unit already has one the two are merged, or the old one is cancelled when they contradict. */
-  install(unit: UnitName, wanted: JobType): void {
-    const present = this.#jobs.get(unit);
-    const merged = present === undefined ? undefined : mergeJobTypes(present.type, wanted);
-    if (present !== undefined && merged !== undefined) {
+  install(unit: UnitName, requestedType: JobType): void {
+    const existingJob = this.#jobs.get(unit);
+    const mergedType = existingJob === undefined ? undefined : mergeJobTypes(existingJob.type, requestedType);
+    if (existingJob !== undefined && mergedType !== undefined) {
       // A running job that must now do more goes back to the queue.
-      if (merged !== present.type) this.#jobs.set(unit, { ...present, type: merged, state: 'waiting' });
+      if (mergedType !== existingJob.type)
+        this.#jobs.set(unit, { ...existingJob, type: mergedType, state: 'waiting' });
       return;
     }
-    if (present !== undefined) this.end(present, 'canceled');
+    if (existingJob !== undefined) this.end(existingJob, 'canceled');
     this.installed += 1;
-    this.#jobs.set(unit, { id: this.installed, unit, type: wanted, state: 'waiting' });
-    this.#note({ id: this.installed, unit });
+    this.#jobs.set(unit, { id: this.installed, unit, type: requestedType, state: 'waiting' });
+    this.#recordEvent({ id: this.installed, unit });
   }
 
   begin(job: Job): void {
@@ -76,11 +77,11 @@ export class JobQueue {
 
   end(job: Job, result: JobResult): void {
     this.#jobs.delete(job.unit);
-    this.#note({ id: job.id, unit: job.unit, result });
+    this.#recordEvent({ id: job.id, unit: job.unit, result });
   }
 
-  #note(event: Omit<JobEvent, 'seq'>): void {
+  #recordEvent(event: Omit<JobEvent, 'seq'>): void {
     this.#events.push({ seq: (this.#events.at(-1)?.seq ?? 0) + 1, ...event });
-    if (this.#events.length > EVENTS_KEPT) this.#events.shift();
+    if (this.#events.length > MAX_EVENTS) this.#events.shift();
   }
 }

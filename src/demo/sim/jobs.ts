@@ -44,20 +44,23 @@ export const transaction = (
   isUp: (unit: UnitName) => boolean,
 ): ReadonlyMap<UnitName, JobType> => {
   const jobs = new Map<UnitName, JobType>();
-  const add = (unit: UnitName, wanted: JobType): void => {
+  const add = (unit: UnitName, requestedType: JobType): void => {
     const definition = graph.definitions.get(unit);
     if (definition === undefined) return;
-    const present = jobs.get(unit);
-    const merged = present === undefined ? wanted : (mergeJobTypes(present, wanted) ?? present);
-    if (merged === present) return;
-    jobs.set(unit, merged);
-    if (merged !== 'stop')
-      for (const needed of [...definition.requires, ...definition.wants]) add(needed, 'start');
-    if (merged === 'start') return;
-    for (const dependent of graph.requiredBy.get(unit) ?? []) {
-      if (merged === 'stop') add(dependent, 'stop');
-      else if (isUp(dependent)) add(dependent, 'restart');
-    }
+    const existingType = jobs.get(unit);
+    const mergedType =
+      existingType === undefined
+        ? requestedType
+        : (mergeJobTypes(existingType, requestedType) ?? existingType);
+    if (mergedType === existingType) return;
+    jobs.set(unit, mergedType);
+    if (mergedType !== 'stop')
+      for (const dependency of [...definition.requires, ...definition.wants]) add(dependency, 'start');
+    if (mergedType !== 'start') propagateToDependents(unit, mergedType);
+  };
+  const propagateToDependents = (unit: UnitName, jobType: 'stop' | 'restart'): void => {
+    for (const dependent of graph.requiredBy.get(unit) ?? [])
+      if (jobType === 'stop' || isUp(dependent)) add(dependent, jobType);
   };
   add(anchor, type);
   return jobs;

@@ -1,6 +1,8 @@
 /** The journal of one node, ordered by a sequence number. The number of entries per unit is limited. */
 import type { UnitName } from '../../model/topology.ts';
 
+export const SYSLOG_PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
+
 export type JournalEntry = {
   readonly seq: number;
   /** World time, ms. */
@@ -10,14 +12,14 @@ export type JournalEntry = {
   readonly from: 'systemd' | 'process' | 'session';
   readonly identifier: string;
   readonly pid: number;
-  /** syslog priority: 3 error, 4 warning, 5 notice, 6 info. */
+  /** One of `SYSLOG_PRIORITY`. */
   readonly priority: number;
   readonly message: string;
   readonly invocation: string;
   readonly job?: { readonly id: number; readonly type: string; readonly result?: string };
 };
 
-const KEPT_PER_UNIT = 300;
+const MAX_ENTRIES_PER_UNIT = 300;
 
 export class Journal {
   readonly #byUnit = new Map<UnitName, JournalEntry[]>();
@@ -28,14 +30,14 @@ export class Journal {
     this.lastSeq += 1;
     const entries = this.#byUnit.get(entry.unit) ?? [];
     entries.push({ seq: this.lastSeq, ...entry });
-    if (entries.length > KEPT_PER_UNIT) entries.shift();
+    if (entries.length > MAX_ENTRIES_PER_UNIT) entries.shift();
     this.#byUnit.set(entry.unit, entries);
   }
 
   /** Entries of these units (all when empty) newer than `afterSeq`, oldest first. */
   entries(units: readonly UnitName[], afterSeq = 0): readonly JournalEntry[] {
-    const chosen = units.length === 0 ? [...this.#byUnit.keys()] : units;
-    return chosen
+    const unitNames = units.length === 0 ? [...this.#byUnit.keys()] : units;
+    return unitNames
       .flatMap((unit) => this.#byUnit.get(unit) ?? [])
       .filter((entry) => entry.seq > afterSeq)
       .sort((a, b) => a.seq - b.seq);

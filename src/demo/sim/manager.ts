@@ -2,7 +2,7 @@
 import type { UnitName } from '../../model/topology.ts';
 import { JobQueue } from './job-queue.ts';
 import { type Job, type JobResult, type JobType, transaction, type UnitGraph, unitGraph } from './jobs.ts';
-import { Journal } from './journal.ts';
+import { Journal, SYSLOG_PRIORITY } from './journal.ts';
 import { hex, type Program, ServiceMachine, titled } from './service-machine.ts';
 import { isStoppable, isUp, newUnit, nextTimer, type Unit } from './unit-state.ts';
 import { MULTI_USER, type UnitDefinition, type UnitEdit } from './units.ts';
@@ -46,7 +46,7 @@ export class Manager {
   isRescue = false;
   readonly #units: ReadonlyMap<UnitName, Unit>;
   /** Changes of unit files since systemd last read them. */
-  readonly #edited = new Map<UnitName, UnitEdit>();
+  readonly #pendingEdits = new Map<UnitName, UnitEdit>();
   readonly #machine: ServiceMachine;
   readonly #nowMs: () => number;
   #sessionPid = 21_000;
@@ -59,9 +59,9 @@ export class Manager {
       journal: this.journal,
       jobOf: (unit) => this.queue.of(unit.definition.name),
       events: {
-        started: (unit) => this.#started(unit),
-        stopped: (unit) => this.#stopped(unit),
-        startFailed: (unit) => this.#startFailed(unit),
+        started: (unit) => this.#onStarted(unit),
+        stopped: (unit) => this.#onStopped(unit),
+        startFailed: (unit) => this.#onStartFailed(unit),
         restartDue: (unit) => this.#enqueue('restart', unit.definition.name),
       },
     });
@@ -88,7 +88,7 @@ export class Manager {
   /** Runs everything that is due. */
   step(): void {
     for (const unit of this.#units.values()) this.#machine.runTimers(unit);
-    this.#settle();
+    this.#runQueuedJobs();
   }
 
   /** systemctl start, stop or restart of one unit. */
@@ -97,7 +97,7 @@ export class Manager {
     if (type === 'start' && name === MULTI_USER) this.isRescue = false;
     this.#enqueue(type, name);
     const job = this.queue.of(name)?.id;
-    this.#settle();
+    this.#runQueuedJobs();
     return { kind: 'queued', job };
   }
 
@@ -108,7 +108,7 @@ export class Manager {
 
   /** Changes a unit file. This has no effect until systemd reads the file. */
   edit(name: UnitName, edit: UnitEdit): void {
-    this.#edited.set(name, { ...this.#edited.get(name), ...edit });
+    this.#pendingEdits.set(name, { ...this.#pendingEdits.get(name), ...edit });
     this.changes += 1;
   }
 
@@ -120,16 +120,16 @@ export class Manager {
 
   /** NeedDaemonReload: the file on disk differs from the one that was read. */
   needsReload(name: UnitName): boolean {
-    return this.#edited.has(name);
+    return this.#pendingEdits.has(name);
   }
 
   /** systemctl daemon-reload: running units go on, with their new dependencies. */
   daemonReload(): void {
-    for (const [name, edit] of this.#edited) {
+    for (const [name, edit] of this.#pendingEdits) {
       const unit = this.#units.get(name);
       if (unit !== undefined) unit.definition = { ...unit.definition, ...edit };
     }
-    this.#edited.clear();
+    this.#pendingEdits.clear();
     this.graph = unitGraph([...this.#units.values()].map(({ definition }) => definition));
     this.reloads += 1;
     this.changes += 1;
@@ -159,7 +159,7 @@ export class Manager {
     if (unit === undefined) return 'not-found';
     if (unit.pid === 0) return 'not-running';
     this.#machine.processEnded(unit, { kind: 'signal', signal });
-    this.#settle();
+    this.#runQueuedJobs();
     return 'sent';
   }
 
@@ -167,9 +167,9 @@ export class Manager {
   crash(name: UnitName, code: number, line: string): void {
     const unit = this.#units.get(name);
     if (unit === undefined || unit.pid === 0) return;
-    this.#machine.logProcess(unit, 3, line);
+    this.#machine.logProcess(unit, SYSLOG_PRIORITY.error, line);
     this.#machine.processEnded(unit, { kind: 'exit', code });
-    this.#settle();
+    this.#runQueuedJobs();
   }
 
   /** Writes a line to the journal as the unit's own process. */
@@ -187,7 +187,7 @@ export class Manager {
       from: 'session',
       identifier,
       pid: this.#sessionPid,
-      priority: 5,
+      priority: SYSLOG_PRIORITY.notice,
       message,
       invocation: '',
     });
@@ -196,20 +196,21 @@ export class Manager {
   /** A transaction without the jobs that would change nothing. */
   #plan(type: JobType, anchor: UnitName): ReadonlyMap<UnitName, JobType> {
     const jobs = transaction(this.graph, anchor, type, (name) => isUp(this.#units.get(name)));
-    return new Map([...jobs].filter(([name, wanted]) => !this.#isRedundant(name, wanted)));
+    return new Map([...jobs].filter(([name, jobType]) => !this.#isRedundant(name, jobType)));
   }
 
-  #isRedundant(name: UnitName, wanted: JobType): boolean {
+  #isRedundant(name: UnitName, jobType: JobType): boolean {
     const unit = this.#units.get(name);
-    if (unit === undefined || this.queue.of(name) !== undefined) return unit === undefined;
-    return wanted === 'start' ? unit.active === 'active' : wanted === 'stop' && !isStoppable(unit);
+    if (unit === undefined) return true;
+    if (this.queue.of(name) !== undefined) return false;
+    return jobType === 'start' ? unit.active === 'active' : jobType === 'stop' && !isStoppable(unit);
   }
 
   #enqueue(type: JobType, anchor: UnitName): void {
-    for (const [name, wanted] of this.#plan(type, anchor)) this.queue.install(name, wanted);
+    for (const [name, jobType] of this.#plan(type, anchor)) this.queue.install(name, jobType);
   }
 
-  #settle(): void {
+  #runQueuedJobs(): void {
     this.changes += 1;
     let progressed = true;
     while (progressed) {
@@ -229,7 +230,7 @@ export class Manager {
     if (job.type === 'start') return this.#runStart(unit, job);
     this.queue.begin(job);
     if (isStoppable(unit)) this.#machine.stop(unit);
-    else this.#stopped(unit);
+    else this.#onStopped(unit);
     return true;
   }
 
@@ -257,26 +258,31 @@ export class Manager {
       const unit = this.#units.get(name);
       if (dependent?.type !== 'start' || unit === undefined) continue;
       const result = `${name}: Job ${name}/start failed with result 'dependency'.`;
-      this.#machine.logSystemd(unit, 4, `Dependency failed for ${titled(unit)}.`, 'dependency');
-      this.#machine.logSystemd(unit, 5, result, 'dependency');
+      this.#machine.logSystemd(
+        unit,
+        SYSLOG_PRIORITY.warning,
+        `Dependency failed for ${titled(unit)}.`,
+        'dependency',
+      );
+      this.#machine.logSystemd(unit, SYSLOG_PRIORITY.notice, result, 'dependency');
       this.#finish(dependent, 'dependency');
     }
   }
 
   /** The stop half of a stop or restart job is over. */
-  #stopped(unit: Unit): void {
+  #onStopped(unit: Unit): void {
     const job = this.queue.of(unit.definition.name);
     if (job?.state !== 'running') return;
     if (job.type === 'stop') this.#finish(job, 'done');
     else if (job.type === 'restart') this.queue.turnIntoStart(job);
   }
 
-  #started(unit: Unit): void {
+  #onStarted(unit: Unit): void {
     const job = this.queue.of(unit.definition.name);
     if (job?.type === 'start') this.#finish(job, 'done');
   }
 
-  #startFailed(unit: Unit): void {
+  #onStartFailed(unit: Unit): void {
     const job = this.queue.of(unit.definition.name);
     if (job?.type === 'start' && job.state === 'running') this.#finish(job, 'failed');
   }

@@ -9,20 +9,21 @@ const RETRY_MS = 3000;
 type Outage = { readonly capability: CapabilityId; readonly sinceMs: number; untilMs: number };
 
 export class Outages {
-  readonly #all: Outage[] = [];
+  readonly #outages: Outage[] = [];
 
   /** Notes that exactly these capabilities are lost from now on. */
   record(lost: readonly CapabilityId[], nowMs: number): void {
-    const begun = new Set(lost);
-    for (const outage of this.#all.filter(({ untilMs }) => untilMs === Infinity)) {
-      if (!begun.delete(outage.capability)) outage.untilMs = nowMs;
+    const newlyLost = new Set(lost);
+    for (const outage of this.#outages.filter(({ untilMs }) => untilMs === Infinity)) {
+      if (newlyLost.has(outage.capability)) newlyLost.delete(outage.capability);
+      else outage.untilMs = nowMs;
     }
-    for (const capability of begun) this.#all.push({ capability, sinceMs: nowMs, untilMs: Infinity });
+    for (const capability of newlyLost) this.#outages.push({ capability, sinceMs: nowMs, untilMs: Infinity });
   }
 
   /** Whether a request that needs the capability failed at this world time. */
   failsAt(capability: CapabilityId, atMs: number): boolean {
-    return this.#all.some(
+    return this.#outages.some(
       (outage) =>
         outage.capability === capability && outage.sinceMs + RETRY_MS <= atMs && atMs < outage.untilMs,
     );

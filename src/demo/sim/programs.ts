@@ -1,6 +1,6 @@
 /**
  * Decides what the units' programs do in the simulated cluster: daemons warm up, joins wait for other nodes, and checks
- * ask the services.
+ * query the services.
  */
 
 import type { NodeName } from '../../model/inventory.ts';
@@ -33,11 +33,11 @@ const votersOf = (service: ServiceName, world: Environment): readonly NodeName[]
   world.nodes().flatMap(({ name, services }) => (services.includes(service) ? name : []));
 
 /** Why a step cannot do its work yet; undefined when it can. */
-const heldBy = (step: Step, node: NodeName, world: Environment): string | undefined => {
+const waitReasonOf = (step: Step, node: NodeName, world: Environment): string | undefined => {
   const service = serviceByName(world.topology, step.service ?? '');
   if (service === undefined) {
-    const here = world.nodes().find(({ name }) => name === node);
-    const unhealthy = here?.services.find((name) => !world.isHealthy(node, name));
+    const simulatedNode = world.nodes().find(({ name }) => name === node);
+    const unhealthy = simulatedNode?.services.find((name) => !world.isHealthy(node, name));
     return unhealthy === undefined ? undefined : `waiting for ${unhealthy} to be healthy`;
   }
   if (!world.isServing(node, service.name)) return `waiting for ${service.name} on this node`;
@@ -80,11 +80,11 @@ export const nextStep = (
   const doneAtMs = startedAtMs + unit.startMs;
   if (step !== undefined) {
     if (nowMs < doneAtMs) return { kind: 'again', atMs: doneAtMs };
-    const held = heldBy(step, node, world);
-    if (held === undefined)
+    const waitReason = waitReasonOf(step, node, world);
+    if (waitReason === undefined)
       return { kind: 'exit', atMs: nowMs, code: 0, line: finishStep(step, node, world) };
     // The reason for waiting is logged every five seconds.
-    if (Math.floor((nowMs - doneAtMs) / CHECK_MS) % 10 === 0) world.log(node, unit.name, held);
+    if (Math.floor((nowMs - doneAtMs) / CHECK_MS) % 10 === 0) world.log(node, unit.name, waitReason);
     return { kind: 'again', atMs: nowMs + CHECK_MS };
   }
   if (unit.service === undefined) return { kind: 'exit', atMs: Math.max(nowMs, doneAtMs), code: 0 };

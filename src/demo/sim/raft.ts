@@ -50,13 +50,13 @@ export class Raft {
   }
 
   /**
-   * Splits the cluster in two: the nodes in `apart` no longer reach the others, and each side elects its own leader.
+   * Splits the cluster in two: the nodes in `isolatedNodes` no longer reach the others, and each side elects its own leader.
    */
-  splitOff(apart: readonly NodeName[]): void {
-    const away = new Set(apart);
-    const rest = new Set([...this.#joined].filter((node) => !away.has(node)));
+  splitOff(isolatedNodes: readonly NodeName[]): void {
+    const isolatedSide = new Set(isolatedNodes);
+    const otherSide = new Set([...this.#joined].filter((node) => !isolatedSide.has(node)));
     const leader = this.#sides[0]?.leader;
-    this.#sides = [away, rest].map((nodes) => ({
+    this.#sides = [isolatedSide, otherSide].map((nodes) => ({
       nodes,
       leader: leader !== undefined && nodes.has(leader) ? leader : undefined,
       electionAtMs: undefined,
@@ -97,12 +97,12 @@ export class Raft {
   }
 
   /** Notes which nodes are alive at `nowMs`. A lost leader is replaced after an election, if there is a quorum. */
-  update(nowMs: number, live: readonly NodeName[]): readonly RaftEvent[] {
-    return this.#sides.flatMap((side) => this.#updateSide(side, nowMs, live));
+  update(nowMs: number, liveNodes: readonly NodeName[]): readonly RaftEvent[] {
+    return this.#sides.flatMap((side) => this.#updateSide(side, nowMs, liveNodes));
   }
 
-  #updateSide(side: Side, nowMs: number, live: readonly NodeName[]): readonly RaftEvent[] {
-    const members = live.filter((node) => this.#joined.has(node) && (side.nodes?.has(node) ?? true));
+  #updateSide(side: Side, nowMs: number, liveNodes: readonly NodeName[]): readonly RaftEvent[] {
+    const members = liveNodes.filter((node) => this.#joined.has(node) && (side.nodes?.has(node) ?? true));
     const votes = Math.floor(this.#joined.size / 2) + 1;
     const canElect = members.length > 0 && (this.split || members.length >= votes);
     const events: RaftEvent[] = [];

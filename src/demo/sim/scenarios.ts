@@ -41,7 +41,7 @@ export type Fault =
   | (AtUnit<'bad-gateway'> & { readonly path: string; readonly sinceMs: number })
   /** systemd skips every start of the unit from now on. */
   | (AtUnit<'unmet-condition'> & { readonly condition: string })
-  /** The nodes in `apart` form their own cluster, until the service is restarted on one of them. */
+  /** The listed nodes form their own cluster, until the service is restarted on one of them. */
   | { readonly kind: 'split'; readonly service: ServiceName; readonly apart: readonly NodeName[] };
 
 export type FaultOf<Kind> = Extract<Fault, { kind: Kind }>;
@@ -74,7 +74,7 @@ export const MAX_NODES = 200;
 export const CONTROL_NODES = 5;
 
 /** The nodes and services that a scenario may pick. They are chosen by position, so any number of nodes will do. */
-type Cast = {
+type ScenarioTargets = {
   readonly topology: Topology;
   readonly voters: readonly NodeName[];
   readonly second: NodeName;
@@ -85,16 +85,16 @@ type Cast = {
 };
 
 /** Returns how a scenario differs from a cluster that is healthy and stays so. */
-type Plot = (cast: Cast) => Partial<Scenario>;
+type ScenarioBuilder = (targets: ScenarioTargets) => Partial<Scenario>;
 
 const at = (atMs: number, fault: Fault) => ({ atMs, fault });
 
-const steady: Plot = () => ({
+const steady: ScenarioBuilder = () => ({
   hint: 'Try: press r to restart a service, or ! to run "uname -r" on its nodes.',
 });
 
 /** On the last voter the first service takes 1.4 times as long to start as documented, so one service is always late. */
-const firstBoot: Plot = ({ voters, lastVoter: node, service: { unit } }) => ({
+const firstBoot: ScenarioBuilder = ({ voters, lastVoter: node, service: { unit } }) => ({
   begins: 'fresh',
   timeline: voters.length > 1 ? [at(0, { kind: 'slow-start', node, unit, factor: 1.4 })] : [],
 });
@@ -103,33 +103,34 @@ const firstBoot: Plot = ({ voters, lastVoter: node, service: { unit } }) => ({
  * The log says that the obstacle lasts two seconds. With the default RestartSec of 100 ms, systemd reaches its start limit
  * before that, so the screen has the evidence that a restart is the right cure.
  */
-const quorumLoss: Plot = ({ voters, service: { unit } }) => {
+const quorumLoss: ScenarioBuilder = ({ voters, service: { unit } }) => {
   const line = 'FATAL cannot lock data during a snapshot, retry in 2 s';
   const crash = { kind: 'exits', unit, code: 3, afterMs: 100, line, kills: true } as const;
-  const failing = voters.slice(-Math.ceil(voters.length / 2));
+  const failingNodes = voters.slice(-Math.ceil(voters.length / 2));
   const heals = { by: 'restart', times: 1 } as const;
   return {
     hint: 'Try: when the header is red, press F to fix the cluster.',
     restartSecMs: new Map([[unit, 100]]),
-    timeline: failing.map((node, index) => at(3000 + index * 2000, { ...crash, node, heals })),
+    timeline: failingNodes.map((node, index) => at(3000 + index * 2000, { ...crash, node, heals })),
   };
 };
 
-const joinFailure: Plot = ({ topology, lastVoter: node }) => {
-  const votes = ({ service = '' }: Step) => serviceByName(topology, service)?.quorum !== undefined;
-  const unit = topology.firstBoot.steps.findLast(votes)?.unit ?? '';
+const joinFailure: ScenarioBuilder = ({ topology, lastVoter: node }) => {
+  const joinsQuorumService = ({ service = '' }: Step) =>
+    serviceByName(topology, service)?.quorum !== undefined;
+  const unit = topology.firstBoot.steps.findLast(joinsQuorumService)?.unit ?? '';
   const line = 'ERROR join refused by leader: 409 member id already in use';
   const refusal = { kind: 'exits', node, unit, code: 1, afterMs: 1200, line, kills: false } as const;
   return { begins: 'fresh', timeline: [at(0, { ...refusal, heals: { by: 'reset-failed' } })] };
 };
 
 /** The delay is above the threshold of the check, and still below the usual timeout of 1.5 s. */
-const slowAnswer: Plot = ({ topology, second: node, service }) => {
+const slowResponses: ScenarioBuilder = ({ topology, second: node, service }) => {
   const path = topology.flow.flatMap(({ to }) => serviceByName(topology, to) ?? []);
   const [front, middle] = new Set(path);
-  const behind = middle && serviceByName(topology, hardClosure(topology, middle.name)[0] ?? '');
-  const { name, unit, checks } = behind ?? service;
-  const callers = front && middle && behind ? [front.name, middle.name] : [];
+  const backend = middle && serviceByName(topology, hardClosure(topology, middle.name)[0] ?? '');
+  const { name, unit, checks } = backend ?? service;
+  const callers = front && middle && backend ? [front.name, middle.name] : [];
   const delayMs = Math.min(1300, Math.max(900, (checks[0]?.slowMs ?? 0) * 1.3));
   const edit = at(2000, { kind: 'file', node, path: `/etc/systemd/system/${unit}.d/limits.conf` });
   const fault = { kind: 'slow', node, service: name, delayMs, cpuQuota: 5, callers, sinceMs: 3000 } as const;
@@ -140,27 +141,27 @@ const slowAnswer: Plot = ({ topology, second: node, service }) => {
   };
 };
 
-const nodeLoss: Plot = ({ second }) => ({
+const nodeLoss: ScenarioBuilder = ({ second }) => ({
   hint: `Try: when ${second} has lost power, press 2 to see the nodes.`,
   timeline: [at(4000, { kind: 'vanish', node: second })],
 });
 
-const certExpiry: Plot = ({ second, last }) => ({
+const certExpiry: ScenarioBuilder = ({ second, last }) => ({
   certificates: new Map<NodeName, CertificateState>().set(last, 'soon').set(second, 'expired'),
 });
 
-const splitBrain: Plot = ({ voters, service }) => ({
+const splitBrain: ScenarioBuilder = ({ voters, service }) => ({
   hint: 'Try: when the header is red, press enter to see which nodes lead.',
   timeline: [at(3000, { kind: 'split', service: service.name, apart: voters.slice(0, 1) })],
 });
 
-const noSudo: Plot = ({ second, last, service }) => ({
+const noSudo: ScenarioBuilder = ({ second, last, service }) => ({
   hint: `Try: type ":restart ${service.name} ${second}". sudo does not allow it there.`,
   sudoers: new Map<NodeName, readonly string[]>().set(last, ['restart']).set(second, []),
   polkit: new Map<NodeName, Polkit>().set(last, 'asks').set(second, 'absent'),
 });
 
-const stuckRestart: Plot = ({ lastVoter: node, service: { name, unit } }) => {
+const stuckRestart: ScenarioBuilder = ({ lastVoter: node, service: { name, unit } }) => {
   const line = 'cannot open /var/lib/chainfire/raft.db: the log ends mid-entry';
   const crash = { kind: 'exits', node, unit, code: 3, afterMs: 400, line, kills: false } as const;
   return {
@@ -169,7 +170,7 @@ const stuckRestart: Plot = ({ lastVoter: node, service: { name, unit } }) => {
   };
 };
 
-const missingFile: Plot = ({ second: node, service: { name, unit } }) => {
+const missingFile: ScenarioBuilder = ({ second: node, service: { name, unit } }) => {
   const condition = `ConditionPathExists=/etc/${name}/config.toml`;
   return {
     hint: `Try: type ":restart ${name} ${node}", and read the warning.`,
@@ -181,7 +182,7 @@ const missingFile: Plot = ({ second: node, service: { name, unit } }) => {
 const frontOf = (topology: Topology): Service | undefined =>
   serviceByName(topology, topology.flow[0]?.to ?? '');
 
-const failingRequests: Plot = ({ topology, second: node, service }) => {
+const failingRequests: ScenarioBuilder = ({ topology, second: node, service }) => {
   const front = frontOf(topology) ?? service;
   const { unit } = front;
   const line = 'ERROR no connection to a backend for /api/v1/vms: the pool is exhausted (64 of 64 in use)';
@@ -199,7 +200,7 @@ const failingRequests: Plot = ({ topology, second: node, service }) => {
 const scenario = <const Name extends string>(
   name: Name,
   minNodes: number,
-  plot: Plot,
+  plot: ScenarioBuilder,
   description: string,
 ) => ({
   name,
@@ -238,7 +239,7 @@ export const scenarios = [
   scenario(
     'slow',
     1,
-    slowAnswer,
+    slowResponses,
     'a CPU quota slows down one service on one node, and the requests that wait for it',
   ),
   scenario(
@@ -281,18 +282,25 @@ export const buildScenario = (
   const voters = nodes.slice(0, CONTROL_NODES);
   const [first = '', second = first] = nodes;
   const service = topology.services.find(({ quorum }) => quorum !== undefined) ?? topology.services[0];
-  const cast = { topology, voters, second, last: nodes.at(-1) ?? '', lastVoter: voters.at(-1) ?? '' };
-  const plot = service && scenarioNamed(name)?.plot({ ...cast, service });
-  return { begins: 'settled', timeline: [], certificates: new Map(), ...plot };
+  const targets = { topology, voters, second, last: nodes.at(-1) ?? '', lastVoter: voters.at(-1) ?? '' };
+  const overrides = service && scenarioNamed(name)?.plot({ ...targets, service });
+  return { begins: 'settled', timeline: [], certificates: new Map(), ...overrides };
 };
 
-const EDITED = ['chrony/chrony.conf', 'logrotate.conf', 'ssh/sshd_config', 'hosts', 'nftables.conf', 'motd'];
+const EDITED_FILES = [
+  'chrony/chrony.conf',
+  'logrotate.conf',
+  'ssh/sshd_config',
+  'hosts',
+  'nftables.conf',
+  'motd',
+];
 
 /** Adds routine activity: traffic, edited files, and one log line a minute from each service, from -1 h to +4 h. */
 export const withRoutine = (scenario: Scenario, topology: Topology, nodes: readonly NodeName[]): Scenario => {
   if (scenario.begins === 'fresh') return scenario;
   const nodeAt = (turn: number): NodeName => nodes[turn % Math.min(nodes.length, CONTROL_NODES)] ?? '';
-  const edits = EDITED.map((name, turn) =>
+  const edits = EDITED_FILES.map((name, turn) =>
     at(-(turn + 0.4) * 11_000_000, { kind: 'file', node: nodeAt(turn), path: `/etc/${name}` }),
   );
   const lines = topology.services.flatMap(({ unit, quorum }, index) =>

@@ -1,6 +1,7 @@
 /** Simulates the process of a unit and what systemd logs about it, with the states of systemd.service(5). */
 import type { Job, JobResult } from './jobs.ts';
 import type { Journal } from './journal.ts';
+import { SYSLOG_PRIORITY } from './journal.ts';
 import {
   type ActiveState,
   become,
@@ -38,6 +39,10 @@ export type MachineOptions = {
 export type ProcessEnd =
   { readonly kind: 'exit'; readonly code: number } | { readonly kind: 'signal'; readonly signal: number };
 
+/** The values of ExecMainCode. */
+const CLD_EXITED = 1;
+const CLD_KILLED = 2;
+
 /** Time from SIGTERM until the process has ended. */
 const STOP_MS = 100;
 
@@ -62,7 +67,7 @@ export class ServiceMachine {
     const now = this.#options.nowMs();
     const { name, type, kind } = unit.definition;
     if (!consumeStartLimit(unit, now)) {
-      this.logSystemd(unit, 4, `${name}: Start request repeated too quickly.`);
+      this.logSystemd(unit, SYSLOG_PRIORITY.warning, `${name}: Start request repeated too quickly.`);
       if (unit.result === 'success') unit.result = 'start-limit-hit';
       this.#fail(unit, undefined);
       return;
@@ -70,8 +75,8 @@ export class ServiceMachine {
     unit.conditionMs = now;
     unit.condition = unit.unmet === undefined;
     if (!unit.condition) {
-      const why = `because of an unmet condition check (${unit.unmet})`;
-      this.logSystemd(unit, 6, `${titled(unit)} was skipped ${why}.`, 'done');
+      const reason = `because of an unmet condition check (${unit.unmet})`;
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `${titled(unit)} was skipped ${reason}.`, 'done');
       events.started(unit);
       return;
     }
@@ -82,17 +87,17 @@ export class ServiceMachine {
     unit.processStartedMs = now;
     if (kind === 'target') {
       this.become(unit, 'active', 'active');
-      this.logSystemd(unit, 6, `Reached target ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Reached target ${titled(unit)}.`, 'done');
       events.started(unit);
       return;
     }
     this.#lastPid += 1 + Math.floor(random() * 12);
     unit.pid = this.#lastPid;
     unit.exit = { how: 0, status: 0 };
-    this.logSystemd(unit, 6, `Starting ${titled(unit)}...`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Starting ${titled(unit)}...`);
     unit.next = program(unit.definition, now, now);
     if (type === 'simple') {
-      this.#up(unit, 'running', 'Started');
+      this.#activate(unit, 'running', 'Started');
       return;
     }
     if (type === 'notify') unit.statusText = 'warming up';
@@ -104,12 +109,12 @@ export class ServiceMachine {
     if (unit.active === 'deactivating') return;
     if (unit.pid === 0) {
       unit.restartAtMs = undefined;
-      this.logSystemd(unit, 6, `Stopped ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${titled(unit)}.`, 'done');
       this.become(unit, 'inactive', 'dead');
       this.#options.events.stopped(unit);
       return;
     }
-    this.logSystemd(unit, 6, `Stopping ${titled(unit)}...`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopping ${titled(unit)}...`);
     unit.serving = false;
     unit.next = undefined;
     unit.stopAtMs = this.#options.nowMs() + STOP_MS;
@@ -119,11 +124,15 @@ export class ServiceMachine {
   runTimers(unit: Unit): void {
     const now = this.#options.nowMs();
     const { name } = unit.definition;
-    if (unit.stopAtMs !== undefined && unit.stopAtMs <= now) this.#terminated(unit);
+    if (unit.stopAtMs !== undefined && unit.stopAtMs <= now) this.#onTerminated(unit);
     if (unit.restartAtMs !== undefined && unit.restartAtMs <= now) {
       unit.restartAtMs = undefined;
       unit.restarts += 1;
-      this.logSystemd(unit, 6, `${name}: Scheduled restart job, restart counter is at ${unit.restarts}.`);
+      this.logSystemd(
+        unit,
+        SYSLOG_PRIORITY.info,
+        `${name}: Scheduled restart job, restart counter is at ${unit.restarts}.`,
+      );
       this.#options.events.restartDue(unit);
     }
     if (unit.next !== undefined && unit.next.atMs <= now) this.#runProcess(unit, unit.next);
@@ -132,7 +141,7 @@ export class ServiceMachine {
   /** The process ended by itself, or by a signal from outside. */
   processEnded(unit: Unit, end: ProcessEnd): void {
     if (unit.stopAtMs !== undefined) {
-      this.#terminated(unit);
+      this.#onTerminated(unit);
       return;
     }
     const { name, restartSecMs } = unit.definition;
@@ -140,17 +149,18 @@ export class ServiceMachine {
     unit.pid = 0;
     unit.serving = false;
     const signal = end.kind === 'signal' ? end.signal : 0;
-    unit.exit = end.kind === 'exit' ? { how: 1, status: end.code } : { how: 2, status: signal };
+    unit.exit =
+      end.kind === 'exit' ? { how: CLD_EXITED, status: end.code } : { how: CLD_KILLED, status: signal };
     if (end.kind === 'exit' ? end.code === 0 : isCleanSignal(signal)) {
-      this.#endedWell(unit, end.kind === 'exit');
+      this.#onCleanExit(unit, end.kind === 'exit');
       return;
     }
     unit.result = end.kind === 'exit' ? 'exit-code' : end.kind;
-    const how =
+    const exitText =
       end.kind === 'exit'
         ? `code=exited, status=${end.code}/${exitName(end.code)}`
         : `code=killed, status=${signal}/${signalName(signal)}`;
-    this.logSystemd(unit, 5, `${name}: Main process exited, ${how}`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.notice, `${name}: Main process exited, ${exitText}`);
     this.#fail(unit, restartSecMs);
   }
 
@@ -191,54 +201,55 @@ export class ServiceMachine {
 
   #runProcess(unit: Unit, step: ProcessStep): void {
     unit.next = undefined;
-    if (step.kind === 'ready') this.#ready(unit);
+    if (step.kind === 'ready') this.#onReady(unit);
     else if (step.kind === 'again')
       unit.next = this.#options.program(unit.definition, unit.processStartedMs, this.#options.nowMs());
     else {
-      if (step.line !== undefined) this.logProcess(unit, step.code === 0 ? 5 : 3, step.line);
+      if (step.line !== undefined)
+        this.logProcess(unit, step.code === 0 ? SYSLOG_PRIORITY.notice : SYSLOG_PRIORITY.error, step.line);
       this.processEnded(unit, step);
     }
   }
 
-  #ready(unit: Unit): void {
+  #onReady(unit: Unit): void {
     const { port, type } = unit.definition;
     unit.serving = true;
-    if (port !== undefined) this.logProcess(unit, 6, `listening on :${port}`);
+    if (port !== undefined) this.logProcess(unit, SYSLOG_PRIORITY.info, `listening on :${port}`);
     if (type === 'notify') unit.statusText = port === undefined ? 'serving' : `serving on :${port}`;
-    if (unit.active === 'activating') this.#up(unit, 'running', 'Started');
+    if (unit.active === 'activating') this.#activate(unit, 'running', 'Started');
   }
 
-  #up(unit: Unit, sub: SubState, verb: 'Started' | 'Finished'): void {
+  #activate(unit: Unit, sub: SubState, verb: 'Started' | 'Finished'): void {
     this.become(unit, 'active', sub);
-    this.logSystemd(unit, 6, `${verb} ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `${verb} ${titled(unit)}.`, 'done');
     this.#options.events.started(unit);
   }
 
   /** The process is gone after a SIGTERM from systemd. */
-  #terminated(unit: Unit): void {
+  #onTerminated(unit: Unit): void {
     unit.stopAtMs = undefined;
     unit.pid = 0;
-    unit.exit = { how: 1, status: 0 };
+    unit.exit = { how: CLD_EXITED, status: 0 };
     unit.flushRestarts = true;
-    this.logSystemd(unit, 6, `${unit.definition.name}: Deactivated successfully.`);
-    this.logSystemd(unit, 6, `Stopped ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `${unit.definition.name}: Deactivated successfully.`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${titled(unit)}.`, 'done');
     this.become(unit, 'inactive', 'dead');
     this.#options.events.stopped(unit);
   }
 
-  #endedWell(unit: Unit, byItself: boolean): void {
+  #onCleanExit(unit: Unit, byItself: boolean): void {
     const { name, type, remainAfterExit } = unit.definition;
     if (type === 'oneshot' && byItself) {
-      if (remainAfterExit) this.#up(unit, 'exited', 'Finished');
+      if (remainAfterExit) this.#activate(unit, 'exited', 'Finished');
       else {
         this.become(unit, 'inactive', 'dead');
-        this.logSystemd(unit, 6, `Finished ${titled(unit)}.`, 'done');
+        this.logSystemd(unit, SYSLOG_PRIORITY.info, `Finished ${titled(unit)}.`, 'done');
         this.#options.events.started(unit);
       }
       return;
     }
     unit.flushRestarts = true;
-    this.logSystemd(unit, 6, `${name}: Deactivated successfully.`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `${name}: Deactivated successfully.`);
     this.become(unit, 'inactive', 'dead');
     this.#options.events.startFailed(unit);
   }
@@ -246,8 +257,13 @@ export class ServiceMachine {
   /** Waits in auto-restart for `restartInMs`; if that is undefined the unit stays `failed`. */
   #fail(unit: Unit, restartInMs: number | undefined): void {
     const wasStarting = unit.active !== 'active';
-    this.logSystemd(unit, 4, `${unit.definition.name}: Failed with result '${unit.result}'.`);
-    if (wasStarting) this.logSystemd(unit, 3, `Failed to start ${titled(unit)}.`, 'failed');
+    this.logSystemd(
+      unit,
+      SYSLOG_PRIORITY.warning,
+      `${unit.definition.name}: Failed with result '${unit.result}'.`,
+    );
+    if (wasStarting)
+      this.logSystemd(unit, SYSLOG_PRIORITY.error, `Failed to start ${titled(unit)}.`, 'failed');
     this.become(unit, 'failed', 'failed');
     if (restartInMs === undefined) unit.flushRestarts = true;
     else {

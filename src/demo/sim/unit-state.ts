@@ -91,15 +91,15 @@ export const isUp = (unit: Readonly<Unit> | undefined): boolean =>
 
 /** Changes state and stamps the times that `systemctl show` reports. */
 export const become = (unit: Unit, active: ActiveState, sub: SubState, nowMs: number): void => {
-  const was = unit.active;
+  const previous = unit.active;
   unit.active = active;
   unit.sub = sub;
   unit.stateChangeMs = nowMs;
   unit.isFrozen = false;
-  if (isDown(was) && !isDown(active)) unit.inactiveExitMs = nowMs;
-  if (!isDown(was) && isDown(active)) unit.inactiveEnterMs = nowMs;
-  if (was !== 'active' && active === 'active') unit.activeEnterMs = nowMs;
-  if (was === 'active' && active !== 'active') unit.activeExitMs = nowMs;
+  if (isDown(previous) && !isDown(active)) unit.inactiveExitMs = nowMs;
+  if (!isDown(previous) && isDown(active)) unit.inactiveEnterMs = nowMs;
+  if (previous !== 'active' && active === 'active') unit.activeEnterMs = nowMs;
+  if (previous === 'active' && active !== 'active') unit.activeExitMs = nowMs;
 };
 
 /** Counts a start against systemd's rate limit, whose window opens at the first start. Returns false if refused. */

@@ -48,31 +48,39 @@ const STEP_MS = 1000;
 
 /** Returns the quorum services and all services that require them. In a large cluster only control nodes run these. */
 export const controlServices = (topology: Topology): ReadonlySet<ServiceName> => {
-  const voting = topology.services.filter(({ quorum }) => quorum !== undefined);
-  const units = new Set(voting.flatMap(({ unit }) => [unit, ...requiredBy(topology, unit)]));
+  const quorumServices = topology.services.filter(({ quorum }) => quorum !== undefined);
+  const units = new Set(quorumServices.flatMap(({ unit }) => [unit, ...requiredBy(topology, unit)]));
   return new Set(topology.services.filter(({ unit }) => units.has(unit)).map(({ name }) => name));
 };
 
-const bare = (unit: UnitName): string => unit.replace(/\.[a-z]+$/u, '');
+const withoutSuffix = (unit: UnitName): string => unit.replace(/\.[a-z]+$/u, '');
 
-/** A target without dependencies, unless `rest` says otherwise. */
-const define = (name: UnitName, description: string, rest: Partial<UnitDefinition> = {}): UnitDefinition => ({
+/** A target without dependencies, unless `overrides` says otherwise. */
+const define = (
+  name: UnitName,
+  description: string,
+  overrides: Partial<UnitDefinition> = {},
+): UnitDefinition => ({
   name,
   description,
   kind: 'target',
   after: [],
   requires: [],
   wants: [],
-  identifier: bare(name),
+  identifier: withoutSuffix(name),
   startMs: 0,
   remainAfterExit: false,
-  ...rest,
+  ...overrides,
 });
 
 /** A step runs where the service that it sets up and the units that it requires run. */
-const runsHere = (step: Step, services: ReadonlySet<ServiceName>, present: ReadonlySet<UnitName>): boolean =>
+const runsHere = (
+  step: Step,
+  services: ReadonlySet<ServiceName>,
+  presentUnits: ReadonlySet<UnitName>,
+): boolean =>
   (step.service === undefined || services.has(step.service)) &&
-  step.requires.every((unit) => unit.endsWith('.target') || present.has(unit));
+  step.requires.every((unit) => unit.endsWith('.target') || presentUnits.has(unit));
 
 /**
  * All units of a node that runs `services`: boot targets, then services and first-boot steps as declared, then
@@ -82,22 +90,22 @@ export const unitDefinitions = (
   topology: Topology,
   services: ReadonlySet<ServiceName>,
 ): readonly UnitDefinition[] => {
-  const here = topology.services.filter((service) => services.has(service.name));
-  const present = new Set<UnitName>(here.map((service) => service.unit));
+  const nodeServices = topology.services.filter((service) => services.has(service.name));
+  const presentUnits = new Set<UnitName>(nodeServices.map((service) => service.unit));
   const steps: Step[] = [];
   for (const step of topology.firstBoot.steps) {
-    if (!runsHere(step, services, present)) continue;
-    present.add(step.unit);
+    if (!runsHere(step, services, presentUnits)) continue;
+    presentUnits.add(step.unit);
     steps.push(step);
   }
-  const beforeOf = (unit: UnitName): readonly UnitName[] =>
+  const stepsBefore = (unit: UnitName): readonly UnitName[] =>
     steps.filter((step) => step.before.includes(unit)).map((step) => step.unit);
 
-  const daemons = here.map((service) =>
+  const daemons = nodeServices.map((service) =>
     define(service.unit, `${service.title}: ${service.purpose}`, {
       kind: 'service',
       type: service.type,
-      after: [...service.after, ...beforeOf(service.unit)],
+      after: [...service.after, ...stepsBefore(service.unit)],
       requires: service.requires,
       wants: service.wants,
       identifier: service.name,
@@ -112,7 +120,7 @@ export const unitDefinitions = (
     define(step.unit, `${step.title} (First Boot)`, {
       kind: 'service',
       type: step.type,
-      after: [...step.after, ...beforeOf(step.unit)],
+      after: [...step.after, ...stepsBefore(step.unit)],
       requires: step.requires,
       wants: step.wants,
       startMs: step.startMs ?? STEP_MS,
@@ -122,14 +130,14 @@ export const unitDefinitions = (
     }),
   );
   const bootTargets = topology.bootTargets
-    .filter((each) => each.unit.endsWith('.target') && each.unit !== MULTI_USER)
-    .map((each) =>
-      define(each.unit, each.unit === NETWORK_ONLINE ? 'Network is Online' : bare(each.unit), {
+    .filter((entry) => entry.unit.endsWith('.target') && entry.unit !== MULTI_USER)
+    .map((entry) =>
+      define(entry.unit, entry.unit === NETWORK_ONLINE ? 'Network is Online' : withoutSuffix(entry.unit), {
         after: [
-          ...(each.after === undefined ? [] : [each.after]),
-          ...(each.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : []),
+          ...(entry.after === undefined ? [] : [entry.after]),
+          ...(entry.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : []),
         ],
-        wants: each.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : [],
+        wants: entry.unit === NETWORK_ONLINE ? [WAIT_ONLINE] : [],
       }),
     );
   const waitOnline = define(WAIT_ONLINE, 'Wait for Network to be Configured', {
@@ -138,13 +146,13 @@ export const unitDefinitions = (
     startMs: 600,
     remainAfterExit: true,
   });
-  const wanted = [...bootTargets, ...daemons, ...oneshots].map((each) => each.name);
+  const wantedUnits = [...bootTargets, ...daemons, ...oneshots].map((entry) => entry.name);
   return [
     ...bootTargets,
     waitOnline,
-    ...TIMERS.map((name) => define(name, `Daily run of ${bare(name)}`)),
+    ...TIMERS.map((name) => define(name, `Daily run of ${withoutSuffix(name)}`)),
     ...TIMERS.map((name) =>
-      define(`${bare(name)}.service`, `Daily ${bare(name)}`, {
+      define(`${withoutSuffix(name)}.service`, `Daily ${withoutSuffix(name)}`, {
         kind: 'service',
         type: 'oneshot',
         startMs: 3000,
@@ -152,6 +160,6 @@ export const unitDefinitions = (
     ),
     ...daemons,
     ...oneshots,
-    define(MULTI_USER, 'Multi-User System', { after: wanted, wants: wanted }),
+    define(MULTI_USER, 'Multi-User System', { after: wantedUnits, wants: wantedUnits }),
   ];
 };

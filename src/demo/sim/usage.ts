@@ -7,7 +7,7 @@ import type { NodeName } from '../../model/inventory.ts';
 const MINUTE_MS = 60_000;
 
 /** A number from 0 to 1 that is always the same for this text: FNV-1a, with its last bits mixed. */
-const shareFor = (text: string): number => {
+const hashToFraction = (text: string): number => {
   const hash = [...text].reduce((sum, char) => Math.imul(sum ^ char.charCodeAt(0), 0x1000193), 0x811c9dc5);
   return (Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0) / 2 ** 32;
 };
@@ -21,11 +21,11 @@ type Drift = {
   readonly holdMs: number;
 };
 
-/** Adds two waves of different lengths, so that no rhythm is visible. Each key has its own phase. */
+/** Adds two waves of different lengths, so that no period is visible. Each key has its own phase. */
 const drift = (key: string, nowMs: number, { usual: [low, high], swing, holdMs }: Drift): number => {
-  const phase = shareFor(`phase of ${key}`) * 100;
+  const phase = hashToFraction(`phase of ${key}`) * 100;
   const step = Math.floor(nowMs / holdMs + phase);
-  return low + (high - low) * shareFor(key) + (swing * (Math.sin(step / 2) + Math.sin(step / 1.3))) / 2;
+  return low + (high - low) * hashToFraction(key) + (swing * (Math.sin(step / 2) + Math.sin(step / 1.3))) / 2;
 };
 
 export const loadAt = (node: NodeName, nowMs: number): number =>
@@ -44,19 +44,19 @@ const MIB = 1024 ** 2;
 /** The memory of a unit, in bytes. It is about the same on all nodes. */
 export const unitMemoryAt = (node: NodeName, unit: string, nowMs: number): number =>
   Math.round(
-    (20 + 500 * shareFor(unit) ** 2) *
+    (20 + 500 * hashToFraction(unit) ** 2) *
       MIB *
       drift(`${unit} of ${node}`, nowMs, { usual: [0.8, 1.2], swing: 0.05, holdMs: MINUTE_MS }),
   );
 
 /** Returns the busy time within `upMs`. The load is about the `usual` share, and swings by a third. */
 const busyMs = (key: string, usual: number, upMs: number): number => {
-  const waveMs = MINUTE_MS * (1 + shareFor(`wave of ${key}`));
-  return usual * (0.5 + shareFor(key)) * (upMs + (waveMs / 3) * Math.sin(upMs / waveMs));
+  const waveMs = MINUTE_MS * (1 + hashToFraction(`wave of ${key}`));
+  return usual * (0.5 + hashToFraction(key)) * (upMs + (waveMs / 3) * Math.sin(upMs / waveMs));
 };
 
 export const unitCpuMs = (node: NodeName, unit: string, upMs: number): number =>
-  busyMs(`${unit} on ${node}`, 0.003 + 0.1 * shareFor(`cpu of ${unit}`) ** 3, upMs);
+  busyMs(`${unit} on ${node}`, 0.003 + 0.1 * hashToFraction(`cpu of ${unit}`) ** 3, upMs);
 
 /** The time for which the cores of a node were busy since its boot, on average. */
 export const nodeCpuMs = (node: NodeName, upMs: number): number => busyMs(`cpu of ${node}`, 0.2, upMs);

@@ -8,6 +8,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { CapabilityId, CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { JobType } from './jobs.ts';
+import { SYSLOG_PRIORITY } from './journal.ts';
 import { Manager, type RequestReply } from './manager.ts';
 import { Outages } from './outages.ts';
 import { nextStep } from './programs.ts';
@@ -49,7 +50,7 @@ export type SimulatedNode = {
 type Node = { -readonly [Key in keyof SimulatedNode]: SimulatedNode[Key] } & {
   bootAtMs: number | undefined;
   /** The manager of the newest boot; kept while the node is off. */
-  last: Manager | undefined;
+  lastManager: Manager | undefined;
   readonly unitFiles: Map<UnitName, UnitEdit>;
 };
 
@@ -58,11 +59,13 @@ const UPTIME_MS = (3 * 24 + 4) * 3_600_000;
 const REBOOT_MS = 3000;
 const FIRST_NODE_BOOTS_AT_MS = 300;
 
+const FIXED_BOOT_DELAYS_MS = [0, 1000, 4000];
+
 /** How long after the first node a node boots: the second 1 s, the third 4 s, others 1 to 4 s. */
 const bootDelay = (index: number, random: () => number): number =>
-  index === 0 ? 0 : index === 1 ? 1000 : index === 2 ? 4000 : 1000 + Math.floor(random() * 3000);
+  FIXED_BOOT_DELAYS_MS[index] ?? 1000 + Math.floor(random() * 3000);
 
-type HealthAnswer = { readonly status: number; readonly contentType: string; readonly body: string };
+type HealthResponse = { readonly status: number; readonly contentType: string; readonly body: string };
 
 export class World {
   readonly topology: Topology;
@@ -78,14 +81,14 @@ export class World {
   readonly #rafts: ReadonlyMap<ServiceName, Raft>;
   /** The faults that last until an operator fixes them. */
   #faults: readonly Fault[] = [];
-  #pending: Scenario['timeline'];
+  #pendingFaults: Scenario['timeline'];
 
   constructor(options: WorldOptions) {
     this.topology = options.topology;
     this.scenario = options.scenario;
     this.random = options.random;
-    const control = controlServices(options.topology);
-    const all = options.topology.services.map((service) => service.name);
+    const controlOnlyServices = controlServices(options.topology);
+    const serviceNames = options.topology.services.map((service) => service.name);
     const startMs = options.scenario.begins === 'settled' ? -UPTIME_MS : 0;
     this.nowMs = startMs;
     this.#nodes = new Map(
@@ -93,10 +96,13 @@ export class World {
         name,
         {
           name,
-          services: index < CONTROL_NODES ? all : all.filter((service) => !control.has(service)),
+          services:
+            index < CONTROL_NODES
+              ? serviceNames
+              : serviceNames.filter((service) => !controlOnlyServices.has(service)),
           power: 'off',
           manager: undefined,
-          last: undefined,
+          lastManager: undefined,
           unitFiles: new Map<UnitName, UnitEdit>(),
           bootAtMs: startMs + FIRST_NODE_BOOTS_AT_MS + bootDelay(index, options.random),
         },
@@ -107,7 +113,7 @@ export class World {
         .filter((service) => service.quorum !== undefined)
         .map((service) => [service.name, new Raft(service.name, options.random)]),
     );
-    this.#pending = [...options.scenario.timeline].sort((a, b) => a.atMs - b.atMs);
+    this.#pendingFaults = [...options.scenario.timeline].sort((a, b) => a.atMs - b.atMs);
     // The days of uptime are simulated too, so that every timestamp and job id comes from an event.
     this.advance(0);
   }
@@ -130,7 +136,7 @@ export class World {
 
   /** World time of the next event; Infinity when there is none. */
   nextMs(): number {
-    let next = this.#pending[0]?.atMs ?? Number.POSITIVE_INFINITY;
+    let next = this.#pendingFaults[0]?.atMs ?? Number.POSITIVE_INFINITY;
     for (const node of this.#nodes.values()) {
       next = Math.min(next, node.bootAtMs ?? next, node.manager?.nextMs ?? next);
     }
@@ -142,7 +148,7 @@ export class World {
   advance(toMs: number): void {
     for (let next = this.nextMs(); next <= toMs; next = this.nextMs()) {
       this.nowMs = Math.max(this.nowMs, next);
-      this.#happen();
+      this.#runDueEvents();
     }
     this.nowMs = Math.max(this.nowMs, toMs);
   }
@@ -153,7 +159,7 @@ export class World {
     if (manager === undefined) return undefined;
     if (type !== 'stop') this.#heal(node, 'restart', manager.wouldTouch(type, unit));
     const reply = manager.request(type, unit);
-    this.#elect();
+    this.#afterChange();
     return reply;
   }
 
@@ -180,13 +186,13 @@ export class World {
   /** An operator's `systemctl isolate rescue.target`. */
   rescue(node: NodeName): void {
     this.#managerOf(node)?.rescue();
-    this.#elect();
+    this.#afterChange();
   }
 
   kill(node: NodeName, unit: UnitName, signal: number): 'not-found' | 'not-running' | 'sent' | undefined {
-    const sent = this.#managerOf(node)?.kill(unit, signal);
-    this.#elect();
-    return sent;
+    const outcome = this.#managerOf(node)?.kill(unit, signal);
+    this.#afterChange();
+    return outcome;
   }
 
   /** Goes down at once and boots again. Does nothing if the node is not up. */
@@ -196,12 +202,12 @@ export class World {
     node.power = 'off';
     node.manager = undefined;
     node.bootAtMs = this.nowMs + REBOOT_MS;
-    this.#elect();
+    this.#afterChange();
   }
 
   inject(fault: Fault): void {
     this.#applyFault(fault);
-    this.#elect();
+    this.#afterChange();
   }
 
   /** Ends all faults: dead nodes boot again, partitions heal, programs stop failing. Units stay as they are. */
@@ -213,7 +219,7 @@ export class World {
       node.power = 'off';
       node.bootAtMs = this.nowMs + 1000;
     }
-    this.#elect();
+    this.#afterChange();
   }
 
   /** How the ports of one service on one node behave now. */
@@ -229,30 +235,33 @@ export class World {
    * Returns the present answer to a check; meaningful only while `endpoint` is open. A healthy instance gives the
    * documented answer with its own numbers. Any other gives 503, with the same fields and an error.
    */
-  answer(node: NodeName, service: ServiceName, spec: CheckSpec): HealthAnswer {
+  answer(node: NodeName, service: ServiceName, spec: CheckSpec): HealthResponse {
     const raft = this.raft(service);
     const member = { raft: raft?.role(node) ?? 'follower', size: raft?.clusterSize(node) ?? 1 };
-    const answer = kindOf(spec).healthyAnswer(spec, member);
-    const text = 'text/plain; charset=utf-8';
-    if (answer.kind !== 'http') return { status: 404, contentType: text, body: 'not found' };
-    if (answer.json === undefined) return { status: answer.status, contentType: text, body: answer.body };
+    const healthy = kindOf(spec).healthyAnswer(spec, member);
+    const plainText = 'text/plain; charset=utf-8';
+    if (healthy.kind !== 'http') return { status: 404, contentType: plainText, body: 'not found' };
+    if (healthy.json === undefined)
+      return { status: healthy.status, contentType: plainText, body: healthy.body };
     const fields = fieldsOf(spec);
-    const brokenLinks = fields.filter(
-      (one) => one.role === 'link' && one.service && !this.#linked(node, one.service),
+    const disconnectedFields = fields.filter(
+      (field) => field.role === 'link' && field.service && !this.#canReach(node, field.service),
     );
     const isJoining = raft?.isMember(node) === false;
     const otherError =
-      member.raft === 'candidate' ? 'no leader' : brokenLinks[0] && `${brokenLinks[0].name} disconnected`;
+      member.raft === 'candidate'
+        ? 'no leader'
+        : disconnectedFields[0] && `${disconnectedFields[0].name} disconnected`;
     const error = isJoining ? 'not a member yet' : otherError;
-    const json = { ...answer.json };
+    const json = { ...healthy.json };
     for (const { name, role, example } of fields) {
       if (role === 'info' && typeof example === 'number')
         json[name] = countAt(node, name, example, this.nowMs);
       if (role === 'status' && error) json[name] = isJoining ? 'joining' : 'degraded';
     }
-    for (const { name } of brokenLinks) json[name] = 'disconnected';
+    for (const { name } of disconnectedFields) json[name] = 'disconnected';
     const body = JSON.stringify(error ? { ...json, error, term: raft?.term } : json);
-    return { status: error ? 503 : answer.status, contentType: 'application/json', body };
+    return { status: error ? 503 : healthy.status, contentType: 'application/json', body };
   }
 
   /** The lasting faults of this kind on a node, oldest first. */
@@ -264,20 +273,21 @@ export class World {
 
   /** Writes an ordinary line into the journal, as the unit's process. */
   log(node: NodeName, unit: UnitName, line: string): void {
-    this.#managerOf(node)?.log(unit, 6, line);
+    this.#managerOf(node)?.log(unit, SYSLOG_PRIORITY.info, line);
   }
 
-  #linked(node: NodeName, service: ServiceName): boolean {
+  #canReach(node: NodeName, service: ServiceName): boolean {
     const raft = this.#rafts.get(service);
-    if (raft !== undefined) return raft.leaderSeenFrom(node) !== undefined && this.#linksHold(node, service);
+    if (raft !== undefined)
+      return raft.leaderSeenFrom(node) !== undefined && this.#canReachBackends(node, service);
     return [...this.#nodes.keys()].some((name) => this.isServing(name, service));
   }
 
   /** An instance that has lost its own backend cannot serve others: FlareDB without Chainfire cannot store tokens. */
-  #linksHold(node: NodeName, service: ServiceName): boolean {
+  #canReachBackends(node: NodeName, service: ServiceName): boolean {
     const checks = serviceByName(this.topology, service)?.checks ?? [];
     const fields = checks.flatMap(fieldsOf);
-    return fields.every((field) => field.service === undefined || this.#linked(node, field.service));
+    return fields.every((field) => field.service === undefined || this.#canReach(node, field.service));
   }
 
   isHealthy(node: NodeName, service: ServiceName): boolean {
@@ -300,14 +310,14 @@ export class World {
     return this.#nodes.get(name)?.manager;
   }
 
-  #happen(): void {
-    for (const entry of this.#pending) if (entry.atMs <= this.nowMs) this.#applyFault(entry.fault);
-    this.#pending = this.#pending.filter((entry) => entry.atMs > this.nowMs);
+  #runDueEvents(): void {
+    for (const entry of this.#pendingFaults) if (entry.atMs <= this.nowMs) this.#applyFault(entry.fault);
+    this.#pendingFaults = this.#pendingFaults.filter((entry) => entry.atMs > this.nowMs);
     for (const node of this.#nodes.values()) {
       if (node.bootAtMs !== undefined && node.bootAtMs <= this.nowMs) this.#boot(node);
       if (node.manager !== undefined && node.manager.nextMs <= this.nowMs) node.manager.step();
     }
-    this.#elect();
+    this.#afterChange();
   }
 
   #boot(node: Node): void {
@@ -323,17 +333,18 @@ export class World {
       program: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this),
       random: this.random,
       nowMs: () => this.nowMs,
-      before: node.last,
+      before: node.lastManager,
     });
-    node.last = node.manager;
+    node.lastManager = node.manager;
   }
 
-  #elect(): void {
+  /** Counts a change, lets the Raft groups react to it, and records the resulting outages. */
+  #afterChange(): void {
     this.changes += 1;
     for (const raft of this.#rafts.values()) {
-      const live = raft.joinedNodes.filter((node) => this.isServing(node, raft.service));
-      for (const { node, line } of raft.update(this.nowMs, live))
-        this.#managerOf(node)?.log(this.#unitOf(raft.service), 5, line);
+      const liveNodes = raft.joinedNodes.filter((node) => this.isServing(node, raft.service));
+      for (const { node, line } of raft.update(this.nowMs, liveNodes))
+        this.#managerOf(node)?.log(this.#unitOf(raft.service), SYSLOG_PRIORITY.notice, line);
     }
     if (this.scenario.front !== undefined) this.outages.record(this.#lostCapabilities(), this.nowMs);
   }

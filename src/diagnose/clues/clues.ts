@@ -36,6 +36,7 @@ import { differencesOf } from './differences.ts';
 /** `grade` says how certain the link to the cause is. `text` is an observation, except under the label `guess`. */
 export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
 
+/** The labels of clues, each with its usual grade. */
 export const GRADES = {
   log: 'seen',
   status: 'seen',
@@ -49,15 +50,17 @@ export const GRADES = {
 /** "patroni on node01, 40/min for 2 m: sorry, too many clients already". Lists each service's first error first. */
 const errorTexts = (errors: readonly NodeError[], { atMs, nodes }: Cluster): readonly string[] =>
   [...Map.groupBy(errors, ({ name }) => name)]
-    .flatMap(([service, own]) =>
-      [...Map.groupBy(own, ({ text }) => templateOf(messageOf(text))).values()].map((same, turn) => {
-        const { text = '', perMinute, sinceMs = atMs } = same[0] ?? {};
-        const where = onNodes([...new Set(same.map(({ node }) => node))].toSorted(), nodes.size);
-        const rhythm = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
-        return { turn, text: `${service} on ${where}, ${rhythm}: ${messageOf(text)}` };
-      }),
+    .flatMap(([service, serviceErrors]) =>
+      [...Map.groupBy(serviceErrors, ({ text }) => templateOf(messageOf(text))).values()].map(
+        (occurrences, rankInService) => {
+          const { text = '', perMinute, sinceMs = atMs } = occurrences[0] ?? {};
+          const nodesText = onNodes([...new Set(occurrences.map(({ node }) => node))].toSorted(), nodes.size);
+          const rateText = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
+          return { rankInService, text: `${service} on ${nodesText}, ${rateText}: ${messageOf(text)}` };
+        },
+      ),
     )
-    .toSorted((one, other) => one.turn - other.turn)
+    .toSorted((one, other) => one.rankInService - other.rankInService)
     .map(({ text }) => text);
 
 /** A status text with figures or with such a word describes the present state, unlike "Ready to accept connections". */
@@ -65,11 +68,11 @@ const INFORMATIVE_STATUS = /\w: \d|fail|error|wait|recover|loading/iu;
 
 /** systemd's `StatusText` of the first running unit that has the fault or suffers from it. */
 const statusTextOf = (cause: Finding, cluster: Cluster): string | undefined => {
-  const found = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)].find(
+  const instance = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)].find(
     ({ unit, node }) =>
       !isOutOfReach(cluster, node) && isUp(unit) && INFORMATIVE_STATUS.test(unit?.statusText ?? ''),
   );
-  return found && `${found.service} on ${found.node}: ${found.unit?.statusText}`;
+  return instance && `${instance.service} on ${instance.node}: ${instance.unit?.statusText}`;
 };
 
 /** A repeating line is a clue only if it began at most this long before the fault, ms. An error may lead up to it. */
@@ -89,14 +92,15 @@ const isAboutFault = (
 const isQuotedBy = ({ log, role }: Finding, { text }: NodeError): boolean =>
   role === 'cause' && log !== undefined && templateOf(log) === templateOf(messageOf(text));
 
+/** Whether the cause may itself be the effect of a fault that has not been found. */
 const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
 
 /** Names a log that cannot be read, of a failing service or of its nearest dependency, while no reason is known. */
-const unreadLogText = (finding: Finding, cluster: Cluster): string | undefined => {
+const unreadableLogText = (finding: Finding, cluster: Cluster): string | undefined => {
   if (!finding.isUnexplained || finding.hasLoggedReason || !isFault(finding)) return undefined;
-  const names = withDependencies(finding, cluster);
-  return names
+  const services = withDependencies(finding, cluster);
+  return services
     .flatMap((name) => membersOf(cluster, name).slice(0, SAMPLE_NODES))
     .flatMap(({ service, node }) =>
       (cluster.facts.blindSpots.get(node) ?? [])
@@ -112,20 +116,20 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
   const errors = mayBeEffect(cause)
     ? logErrorsOf(cluster).filter((line) => isAboutFault(line, cause, cluster) && !isQuotedBy(cause, line))
     : [];
-  const [first, second, third] = errorTexts(errors, cluster);
+  const [firstError, secondError, thirdError] = errorTexts(errors, cluster);
   const clues = [
     ['warning', instancesAmong(cluster, cause.subjects).flatMap((one) => leftoverClaims(one, cluster))[0]],
-    ['log', first],
+    ['log', firstError],
     ['change', lastChangeText(cause, cluster)],
-    ['warning', unreadLogText(cause, cluster)],
+    ['warning', unreadableLogText(cause, cluster)],
     ['status', statusTextOf(cause, cluster)],
     ['before', mayBeEffect(cause) ? stoppedProgramLines(cluster)[0] : undefined],
     ['guess', cause.guess?.maybe],
-    ['log', second],
+    ['log', secondError],
     ['differs', differencesOf(cause, cluster)[0]?.text],
     ['before', mayBeEffect(cause) ? justBeforeText(cause, cluster) : undefined],
     ['warning', peersWarning(cause, cluster)],
-    ['log', third],
+    ['log', thirdError],
   ] as const;
   const gradeFor = (label: Clue['label']): Grade =>
     label === 'change' && isChangeSingledOut(cause, cluster) ? 'inferred' : GRADES[label];
@@ -136,28 +140,28 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
 
 /** The clues to the first cause of the headline, or else to the first warning. Unrelated new errors are added. */
 export const headlineClues = (cluster: Cluster): readonly Clue[] => {
-  const leading = leadingCause(cluster);
-  const first = leading?.inMaintenance ? undefined : (leading ?? cluster.warnings.find(mayBeEffect));
+  const topCause = leadingCause(cluster);
+  const finding = topCause?.inMaintenance ? undefined : (topCause ?? cluster.warnings.find(mayBeEffect));
   // An unrelated fault must not hide that another service may hang.
-  const slowness = leading && cluster.warnings.find((one) => detectorOf(one).delaysCallers);
+  const slowness = topCause && cluster.warnings.find((one) => detectorOf(one).delaysCallers);
   const clues: readonly Clue[] = [
     ...(slowness ? [{ label: 'warning', grade: GRADES.warning, text: slowness.summary } as const] : []),
-    ...(first === undefined ? [] : cluesOf(first, cluster)),
+    ...(finding === undefined ? [] : cluesOf(finding, cluster)),
   ];
   const isRecent = (error: NodeError): boolean =>
-    first === undefined || (isAboutFault(error, first, cluster) && !isQuotedBy(first, error));
-  const others = logErrorsOf(cluster).filter(
+    finding === undefined || (isAboutFault(error, finding, cluster) && !isQuotedBy(finding, error));
+  const otherErrors = logErrorsOf(cluster).filter(
     (one) => one.isNew && isRecent(one) && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
   );
-  const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(others, cluster);
+  const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(otherErrors, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];
 };
 
 /** Whether one of the header's clues is a change that is the likely cause, and no definite fault is known. */
 export const blamesChange = (cluster: Cluster, clues: readonly Clue[]): boolean => {
   const cause = leadingCause(cluster);
-  const isOpen = cause ? mayBeEffect(cause) : cluster.headline.isUnexplained === true;
-  return isOpen && clues.some(({ label, grade }) => label === 'change' && grade === 'inferred');
+  const isCauseUncertain = cause ? mayBeEffect(cause) : cluster.headline.isUnexplained === true;
+  return isCauseUncertain && clues.some(({ label, grade }) => label === 'change' && grade === 'inferred');
 };
 
 /** Says why no step is known, in agreement with the header; undefined if a definite cause was found. */
@@ -171,13 +175,13 @@ export const noKnownStepText = (cluster: Cluster): string | undefined => {
 /** How many failing and how many healthy nodes are queried, so that the cost does not grow with the cluster. */
 const SAMPLE_NODES = 5;
 
-const sampleNodes = (cause: Finding, { instances, nodes: all }: Cluster): readonly NodeName[] => {
+const sampleNodes = (cause: Finding, { instances, nodes: allNodes }: Cluster): readonly NodeName[] => {
   const { nodes, services } = cause;
   // If the cause may be only an effect, its real cause may be on any node.
-  if (mayBeEffect(cause) && all.size <= 2 * SAMPLE_NODES) return [...all.keys()];
-  const own = new Set(nodes);
+  if (mayBeEffect(cause) && allNodes.size <= 2 * SAMPLE_NODES) return [...allNodes.keys()];
+  const failingNodes = new Set(nodes);
   const peers = [...instances.values()]
-    .filter(({ service, node }) => services.includes(service) && !own.has(node))
+    .filter(({ service, node }) => services.includes(service) && !failingNodes.has(node))
     .toSorted((one, other) => Number(other.verdict === 'ok') - Number(one.verdict === 'ok'));
   return [
     ...nodes.slice(0, SAMPLE_NODES),
@@ -190,12 +194,12 @@ const sampleCache = oncePerCluster(() => new Map<Finding, readonly NodeName[]>()
 
 /** The nodes to query for details: a sample of failing and healthy nodes per cause, except for starting services. */
 export const nodesToDiagnose = (causes: readonly Finding[], cluster: Cluster): ReadonlySet<NodeName> => {
-  const known = sampleCache(cluster);
+  const samplesByCause = sampleCache(cluster);
   for (const cause of causes) {
     const isSkipped = detectorOf(cause).isStarting || (cause.role === 'warning' && !cause.isUnexplained);
-    if (!isSkipped && !known.has(cause)) known.set(cause, sampleNodes(cause, cluster));
+    if (!isSkipped && !samplesByCause.has(cause)) samplesByCause.set(cause, sampleNodes(cause, cluster));
   }
-  return new Set(causes.flatMap((cause) => known.get(cause) ?? []));
+  return new Set(causes.flatMap((cause) => samplesByCause.get(cause) ?? []));
 };
 
 /** Whether even ordinary new log lines of the node are clues, because an unexplained fault may originate there. */

@@ -10,9 +10,9 @@ import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit.ts';
 import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/diagnostics.ts';
 
-const NO_ANSWER = 'could not ask';
+const QUERY_FAILED = 'could not ask';
 
-const END: Readonly<Record<Connection, string>> = {
+const CONNECTION_TEXTS: Readonly<Record<Connection, string>> = {
   accepted: 'connects',
   refused: 'refuses',
   silent: 'does not answer',
@@ -24,14 +24,24 @@ const socketText = ({ address = '*', port, waiting }: Socket): string =>
 
 const holdersText = (sockets: readonly Socket[]): string =>
   [...Map.groupBy(sockets, ({ unit, uid }) => unit ?? `uid ${uid}`)]
-    .map(([holder, own]) => `${holder} holds ${[...new Set(own.map(socketText))].join(', ')}`)
+    .map(([holder, heldSockets]) => `${holder} holds ${[...new Set(heldSockets.map(socketText))].join(', ')}`)
     .join('; ') || 'nothing listens';
 
-const amountText = (use: LimitUse | undefined): string =>
-  use === undefined ? NO_ANSWER : `${use.used} of ${use.limit}`;
+const usageText = (use: LimitUse | undefined): string =>
+  use === undefined ? QUERY_FAILED : `${use.used} of ${use.limit}`;
 
-const triesText = (tries: UnitDiagnostics['tries']): string =>
-  tries.map(({ node, port, end }) => `${node}:${port} ${END[end]}`).join(', ') || 'not asked';
+const connectionAttemptsText = (tries: UnitDiagnostics['tries']): string =>
+  tries.map(({ node, port, end }) => `${node}:${port} ${CONNECTION_TEXTS[end]}`).join(', ') || 'not asked';
+
+const processStateText = ({ node, unit }: InstanceState, { facts }: Cluster): string => {
+  const processStats = facts.processStats.get(node);
+  if (processStats === undefined) return QUERY_FAILED;
+  if (unit?.isFrozen) return 'frozen';
+  const isSuspended = processStats.processes.some(
+    ({ invocation, fault }) => invocation === unit?.invocation && fault === 'suspended',
+  );
+  return isSuspended ? 'suspended' : 'not frozen, not suspended';
+};
 
 /** Returns rows of a label and a value; none for an instance that is healthy, or that was stopped. */
 export const diagnosticsRows = (
@@ -42,26 +52,24 @@ export const diagnosticsRows = (
   const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
   if (unitDiagnostics === undefined) return needsDiagnostics(instance) ? [['its ports', 'not asked']] : [];
   const { sockets, tries } = unitDiagnostics;
-  const holders = sockets === undefined ? NO_ANSWER : holdersText(sockets);
+  const holders = sockets === undefined ? QUERY_FAILED : holdersText(sockets);
   const processStats = cluster.facts.processStats.get(node);
   if (!isUp(unit)) return [['its ports', holders]];
-  const isSuspended = processStats?.processes.some(
-    (one) => one.invocation === unit?.invocation && one.fault === 'suspended',
-  );
-  const state = unit?.isFrozen ? 'frozen' : isSuspended ? 'suspended' : 'not frozen, not suspended';
-  const names = (cluster.facts.diagnostics.get(node)?.names ?? []).map(
+
+  const lookupTexts = (cluster.facts.diagnostics.get(node)?.names ?? []).map(
     (one) => `${hostNameOf(cluster, one.node)} ${one.resolves ? 'resolves' : 'does not resolve'}`,
   );
   const { roundTripMs } = processStats ?? {};
-  const trip = roundTripMs === undefined ? 'not seen to be slow' : `${formatLatency(roundTripMs)} or more`;
+  const roundTripText =
+    roundTripMs === undefined ? 'not seen to be slow' : `${formatLatency(roundTripMs)} or more`;
   return [
     ['its ports', holders],
-    ['to itself', triesText(tries.filter((one) => one.node === node))],
-    ['to others', triesText(tries.filter((one) => one.node !== node))],
-    ['names', names.join(', ') || 'not asked'],
-    ['process', processStats === undefined ? NO_ANSWER : state],
-    ['open files', amountText(unitDiagnostics.files)],
-    ['tasks', amountText(unitDiagnostics.tasks)],
-    ['round trip', processStats === undefined ? NO_ANSWER : trip],
+    ['to itself', connectionAttemptsText(tries.filter((one) => one.node === node))],
+    ['to others', connectionAttemptsText(tries.filter((one) => one.node !== node))],
+    ['names', lookupTexts.join(', ') || 'not asked'],
+    ['process', processStateText(instance, cluster)],
+    ['open files', usageText(unitDiagnostics.files)],
+    ['tasks', usageText(unitDiagnostics.tasks)],
+    ['round trip', processStats === undefined ? QUERY_FAILED : roundTripText],
   ];
 };

@@ -1,4 +1,7 @@
-/** Turns a path through the causal graph into a chain of evidence: the effect first, and the cause last. Pure. */
+/**
+ * Turns a path through the causal graph into a chain of evidence: the effect first, and the cause last. Each entry of
+ * the chain is one line on the screen, with a subject and what was observed about it. Pure.
+ */
 
 import { messageOn } from '../../logs/deciding-line.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -23,7 +26,7 @@ import { detectorOf } from '../detectors/list.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
-const lastLog = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string => {
+const lastLogSuffix = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string => {
   const message = messageOn(cluster, node, unit);
   return message === undefined ? '' : `, last log: ${message}`;
 };
@@ -38,29 +41,30 @@ const symptomText = ({ verdict, reason, checks, blockedBy, unit }: InstanceState
   return reasons.join(', ') || reasonText(reason);
 };
 
-/** `cause` is set if the instance is a subject of that cause. The link then quotes the instance's log. */
-const instanceLink = (cluster: Cluster, instance: InstanceState, cause?: FindingId): Evidence => {
-  const log = cause === undefined ? '' : lastLog(cluster, instance.node, unitNameAt(cluster, instance));
+/** `cause` is set if the instance is a subject of that cause. The entry then quotes the instance's log. */
+const instanceEvidence = (cluster: Cluster, instance: InstanceState, cause?: FindingId): Evidence => {
+  const log = cause === undefined ? '' : lastLogSuffix(cluster, instance.node, unitNameAt(cluster, instance));
   return { subject: instanceSubject(instance), words: `${symptomText(instance)}${log}`, cause };
 };
 
-const stepLink = (cluster: Cluster, step: StepState, node: NodeName, cause?: FindingId): Evidence => {
-  const behind = step.by === undefined ? '' : ` behind ${unitLabel(step.by)}`;
-  const log = cause === undefined ? '' : lastLog(cluster, node, step.unit);
-  return { subject: stepSubject(step, node), words: `${reasonText(step.reason)}${behind}${log}`, cause };
+const stepEvidence = (cluster: Cluster, step: StepState, node: NodeName, cause?: FindingId): Evidence => {
+  const blockerText = step.by === undefined ? '' : ` behind ${unitLabel(step.by)}`;
+  const log = cause === undefined ? '' : lastLogSuffix(cluster, node, step.unit);
+  return { subject: stepSubject(step, node), words: `${reasonText(step.reason)}${blockerText}${log}`, cause };
 };
 
-/** Whether the state of the cause's subjects leaves out what the cause has found. */
-const addsToState = (cause: Finding): boolean =>
+/** Whether the cause has found something, such as a wait or a log record, that its subjects' state does not show. */
+const hasDetailBeyondState = (cause: Finding): boolean =>
   Boolean(detectorOf(cause).delaysCallers ?? detectorOf(cause).isQuotation);
 
-/** The link for a cause. If the cause is a single instance or step, the link quotes its log. */
-const causeLink = (cluster: Cluster, cause: Finding): Evidence => {
+/** The entry for a cause. If the cause is a single instance or step, the entry quotes its log. */
+const causeEvidence = (cluster: Cluster, cause: Finding): Evidence => {
   const [subject] = cause.subjects.length === 1 ? cause.subjects : [];
   const [instance] = instancesAmong(cluster, subject ? [subject] : []);
-  if (instance !== undefined && !addsToState(cause)) return instanceLink(cluster, instance, cause.id);
+  if (instance !== undefined && !hasDetailBeyondState(cause))
+    return instanceEvidence(cluster, instance, cause.id);
   const step = subject && subjectStep(cluster, subject);
-  if (step !== undefined) return stepLink(cluster, step, cause.nodes[0] ?? '', cause.id);
+  if (step !== undefined) return stepEvidence(cluster, step, cause.nodes[0] ?? '', cause.id);
   return {
     subject: { kind: 'cause', where: cause.where },
     words: detectorOf(cause).isQuotation ? `it logs: ${cause.log}` : causeText(cause),
@@ -68,19 +72,19 @@ const causeLink = (cluster: Cluster, cause: Finding): Evidence => {
   };
 };
 
-/** The links for a service that lacks votes or serves nobody: its state, and then its causes. */
-const serviceLinks = (cluster: Cluster, service: ServiceName, cause: Finding): readonly Evidence[] => {
+/** The entries for a service that lacks votes or serves nobody: its state, and then its causes. */
+const serviceEvidence = (cluster: Cluster, service: ServiceName, cause: Finding): readonly Evidence[] => {
   const { quorum, reason } = cluster.services.get(service) ?? {};
   const subject = serviceSubject(service);
-  const words = quorum
+  const text = quorum
     ? `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${quorum.needed} needed`
     : reasonText(reason);
-  const symptom = cluster.findings.find(
+  const symptomFinding = cluster.findings.find(
     (finding) => finding.causedBy.length > 0 && hasSubject(finding, subject),
   );
   return [
-    { subject, words, basis: 'same-group' },
-    ...(symptom?.causedBy ?? [cause]).map((one) => causeLink(cluster, one)),
+    { subject, words: text, basis: 'same-group' },
+    ...(symptomFinding?.causedBy ?? [cause]).map((one) => causeEvidence(cluster, one)),
   ];
 };
 
@@ -89,16 +93,18 @@ const CHAINS_COMPARED = 12;
 
 /** The edges from a subject to the cause. A cycle ends where it closes. */
 const pathFrom = (subject: Subject, { edges = [] }: Finding): readonly CausalEdge[] => {
-  const edgeFrom = (from: Subject | undefined): readonly CausalEdge[] =>
-    [(from && edges.find(({ effect }) => isSameSubject(effect, from))) ?? []].flat();
+  const edgeFrom = (from: Subject | undefined): readonly CausalEdge[] => {
+    const edge = from && edges.find(({ effect }) => isSameSubject(effect, from));
+    return edge ? [edge] : [];
+  };
   return closure(edgeFrom(subject), ({ cause }) => edgeFrom(cause));
 };
 
-const edgeLink = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Evidence => {
+const edgeEvidence = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Evidence => {
   const [instance] = instancesAmong(cluster, [effect]);
   const step = subjectStep(cluster, effect);
   const state = step
-    ? stepLink(cluster, step, subjectNode(effect) ?? '').words
+    ? stepEvidence(cluster, step, subjectNode(effect) ?? '').words
     : instance?.verdict !== 'ok' && instance && symptomText(instance);
   return {
     subject: effect,
@@ -107,24 +113,25 @@ const edgeLink = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Ev
   };
 };
 
-const linksAlong = (
+/** The entries for the edges of a path, followed by the one for its cause. */
+const pathEvidence = (
   cluster: Cluster,
-  [edge, ...rest]: readonly CausalEdge[],
+  [edge, ...laterEdges]: readonly CausalEdge[],
   cause: Finding,
 ): readonly Evidence[] => {
-  if (edge === undefined) return [causeLink(cluster, cause)];
+  if (edge === undefined) return [causeEvidence(cluster, cause)];
   const { effect } = edge;
-  if (effect.kind === 'service') return serviceLinks(cluster, effect.service, cause);
+  if (effect.kind === 'service') return serviceEvidence(cluster, effect.service, cause);
   if (hasSubject(cause, effect)) {
-    const [instance] = addsToState(cause) ? [] : instancesAmong(cluster, [effect]);
-    return [instance ? instanceLink(cluster, instance, cause.id) : causeLink(cluster, cause)];
+    const [instance] = hasDetailBeyondState(cause) ? [] : instancesAmong(cluster, [effect]);
+    return [instance ? instanceEvidence(cluster, instance, cause.id) : causeEvidence(cluster, cause)];
   }
   const node = nodeSubject(effect.node);
-  const observed = rest.length === 0 && hasSubject(cause, node) ? (cause.evidence ?? []) : [];
+  const nodeObservations = laterEdges.length === 0 && hasSubject(cause, node) ? (cause.evidence ?? []) : [];
   return [
-    edgeLink(cluster, edge),
-    ...observed.map((words) => ({ subject: node, words })),
-    ...linksAlong(cluster, rest, cause),
+    edgeEvidence(cluster, edge),
+    ...nodeObservations.map((text) => ({ subject: node, words: text })),
+    ...pathEvidence(cluster, laterEdges, cause),
   ];
 };
 
@@ -133,30 +140,29 @@ const linksAlong = (
  * that subject. Empty if the cause explains nothing else.
  */
 export const chainOf = (cluster: Cluster, cause: Finding, through?: Subject): readonly Evidence[] => {
-  const symptom = cluster.findings.find(
+  const symptomFinding = cluster.findings.find(
     (one) => detectorOf(one).measuresUsers && one.causedBy.some(({ id }) => id === cause.id),
   );
-  const waiting =
+  const waitingSubjects =
     cause.edges?.flatMap(({ effect, basis }) => (basis === 'observed-wait' ? effect : [])) ?? [];
-  const effects = symptom?.subjects.length
-    ? symptom.subjects
-    : [...explainedBy(cause, cluster).map(instanceSubject), ...waiting];
-  const longest = effects
+  const effects = symptomFinding?.subjects.length
+    ? symptomFinding.subjects
+    : [...explainedBy(cause, cluster).map(instanceSubject), ...waitingSubjects];
+  const passesSubject = (path: readonly CausalEdge[]): boolean =>
+    !through || hasSubject(cause, through) || path.some(({ effect }) => isSameSubject(effect, through));
+  const longestChain = effects
     .slice(0, CHAINS_COMPARED)
     .map((effect) => pathFrom(effect, cause))
-    .filter(
-      (path) =>
-        !through || hasSubject(cause, through) || path.some(({ effect }) => isSameSubject(effect, through)),
-    )
-    .map((path) => linksAlong(cluster, path, cause))
+    .filter(passesSubject)
+    .map((path) => pathEvidence(cluster, path, cause))
     .reduce((best, one) => (one.length > best.length ? one : best), []);
-  if (symptom === undefined || (through && longest.length === 0)) return longest;
-  const users: Evidence = {
+  if (symptomFinding === undefined || (through && longestChain.length === 0)) return longestChain;
+  const userEvidence: Evidence = {
     subject: { kind: 'cause', where: 'users' },
-    words: symptom.summary.replace(/\.$/u, ''),
+    words: symptomFinding.summary.replace(/\.$/u, ''),
     basis: 'dependency',
   };
-  return [users, ...(longest.length > 0 ? longest : [causeLink(cluster, cause)])];
+  return [userEvidence, ...(longestChain.length > 0 ? longestChain : [causeEvidence(cluster, cause)])];
 };
 
 /** The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance. */
@@ -164,9 +170,9 @@ export const chainThrough = (cluster: Cluster, instance: InstanceState): readonl
   const subject = instanceSubject(instance);
   const cause = causeOf(cluster, instance) ?? cluster.causes.find((one) => pathFrom(subject, one).length > 0);
   if (cause === undefined) return [];
-  const whole = chainOf(cluster, cause, subject);
-  const isMeasured = whole.some(
-    (link) => link.basis === 'observed-wait' || (link.subject.kind === 'cause' && !link.cause),
+  const fullChain = chainOf(cluster, cause, subject);
+  const isMeasured = fullChain.some(
+    (entry) => entry.basis === 'observed-wait' || (entry.subject.kind === 'cause' && !entry.cause),
   );
-  return isMeasured ? whole : linksAlong(cluster, pathFrom(subject, cause), cause);
+  return isMeasured ? fullChain : pathEvidence(cluster, pathFrom(subject, cause), cause);
 };

@@ -16,7 +16,7 @@ import { allDependencies, stepByName } from '../../model/topology/graph.ts';
 import { serviceAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailedToStart, isFailing, isUp } from '../../model/unit.ts';
-import { concernsUnits } from './changes.ts';
+import { concernsUnits } from './related-changes.ts';
 
 /** After this long, a failed step is recommended again, because not every correction can be seen, ms. */
 export const RETRY_AFTER_MS = 600_000;
@@ -38,11 +38,15 @@ const isAttemptOn = (cluster: Cluster, attempt: FailedAttempt, target: ActionTar
 };
 
 /** Whether the node's monotonic clock showed `monotonicMs` after the attempt had ended. */
-const isAfter = ({ facts }: Cluster, { endedMs }: FailedAttempt, node: NodeName, monotonicMs: number) =>
-  (ourTimeAt(facts.clocks.get(node) ?? [], monotonicMs) ?? -Infinity) > endedMs;
+const isAfterAttempt = (
+  { facts }: Cluster,
+  { endedMs }: FailedAttempt,
+  node: NodeName,
+  monotonicMs: number,
+) => (ourTimeAt(facts.clocks.get(node) ?? [], monotonicMs) ?? -Infinity) > endedMs;
 
 const becameActiveAfter = (cluster: Cluster, attempt: FailedAttempt, node: NodeName, unit: UnitFacts) =>
-  Boolean(unit.activeEnterMs) && isAfter(cluster, attempt, node, unit.activeEnterMs ?? 0);
+  Boolean(unit.activeEnterMs) && isAfterAttempt(cluster, attempt, node, unit.activeEnterMs ?? 0);
 
 /** Whether one of the units has worked in the meantime, so that the present fault is a new one. */
 const hasWorkedSince = (cluster: Cluster, attempt: FailedAttempt, units: readonly UnitName[]): boolean => {
@@ -87,10 +91,10 @@ const hasChangedFiles = (
   units: readonly UnitName[],
   error: string,
 ): boolean => {
-  const isOwn = concernsUnits(facts, node, units);
+  const concernsFailedUnits = concernsUnits(facts, node, units);
   return changesOn(facts, node)
     .filter(({ kind, atMs }) => atMs > beganMs && ['file', 'package', 'activation'].includes(kind))
-    .some((change) => isOwn(change) || (change.kind === 'file' && error.includes(change.path)));
+    .some((change) => concernsFailedUnits(change) || (change.kind === 'file' && error.includes(change.path)));
 };
 
 const errorOf = (cluster: Cluster, attempt: FailedAttempt, target: ActionTarget): string => {
@@ -105,10 +109,10 @@ export const repeatedFailure = (cluster: Cluster, target: ActionTarget): Failure
     ?.findLast((one) => isAttemptOn(cluster, one, target));
   if (attempt === undefined) return undefined;
   const agoMs = Math.max(0, cluster.atMs - attempt.endedMs);
-  const ownUnit = subjectUnitName(cluster, target);
-  const units = ownUnit === undefined ? [...attempt.before.keys()] : [ownUnit];
+  const targetUnit = subjectUnitName(cluster, target);
+  const units = targetUnit === undefined ? [...attempt.before.keys()] : [targetUnit];
   const error = errorOf(cluster, attempt, target);
-  const hasRebooted = isAfter(cluster, attempt, target.node, 0);
+  const hasRebooted = isAfterAttempt(cluster, attempt, target.node, 0);
   const mayWorkNow =
     agoMs >= RETRY_AFTER_MS ||
     hasRebooted ||

@@ -29,6 +29,7 @@ const KINDS = [
 
 /** The value of a file that a node does not have. */
 export const ABSENT = 'absent';
+/** The value of the trait `running` if the program on disk is newer than the process. */
 export const REPLACED = 'runs the old program';
 
 export type Trait = {
@@ -42,32 +43,38 @@ export type Trait = {
 };
 
 /** The path with a star for each whole word that is the name of the node. */
-const patternOf = (path: string, node: NodeName): string =>
-  path.replaceAll(node, (name, at: number) =>
-    /[a-z\d]/iu.test(`${path[at - 1]}${path[at + name.length] ?? ''}`) ? name : '*',
+const maskNodeName = (path: string, node: NodeName): string =>
+  path.replaceAll(node, (name, offset: number) =>
+    /[a-z\d]/iu.test(`${path[offset - 1]}${path[offset + name.length] ?? ''}`) ? name : '*',
   );
 
+/**
+ * One trait for each file that any of the nodes has. Files are matched across nodes by role and path, ignoring the
+ * hash in a Nix store path and the name of the node.
+ */
 const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
-  const plain = ({ role, path }: ManifestPart): string =>
+  const roleAndPath = ({ role, path }: ManifestPart): string =>
     `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '')}`;
-  const patterns = units.map(
-    ({ manifest, node }) => new Set(manifest.parts.map((part) => patternOf(plain(part), node))),
+  const patternsPerNode = units.map(
+    ({ manifest, node }) => new Set(manifest.parts.map((part) => maskNodeName(roleAndPath(part), node))),
   );
   const keyOf = (part: ManifestPart, node: NodeName): string => {
     if (part.role === 'unit' || part.role === 'program') return part.role;
     // A path counts as containing the node's name only if another node has the same path with its own name.
-    const pattern = patternOf(plain(part), node);
-    return patterns.filter((own) => own.has(pattern)).length > 1 ? pattern : plain(part);
+    const pattern = maskNodeName(roleAndPath(part), node);
+    return patternsPerNode.filter((nodePatterns) => nodePatterns.has(pattern)).length > 1
+      ? pattern
+      : roleAndPath(part);
   };
-  const files = units.map(
+  const filesPerNode = units.map(
     ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );
-  return [...new Map(files.flatMap((parts) => [...parts]))].map(([key, { role, path }]) => ({
+  return [...new Map(filesPerNode.flatMap((parts) => [...parts]))].map(([key, { role, path }]) => ({
     kind: role,
     name: role === 'program' ? `the program ${path.split('/').at(-1)}` : fileName(path),
-    paths: files.map((parts) => parts.get(key)?.path),
+    paths: filesPerNode.map((parts) => parts.get(key)?.path),
     values: units.map(({ manifest }, index) => {
-      const part = files[index]?.get(key);
+      const part = filesPerNode[index]?.get(key);
       if (role === 'program') return manifest.isProgramMissing ? ABSENT : part?.hash;
       if (part !== undefined) return part.hash;
       return role === 'configuration' && manifest.isPartial ? undefined : ABSENT;
@@ -75,10 +82,15 @@ const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
   }));
 };
 
+const TRAIT_NAMES: Readonly<Partial<Record<Trait['kind'], string>>> = {
+  running: 'running version',
+  enablement: 'start at boot',
+};
+
 export const traitsOf = (units: readonly UnitOnNode[]): readonly Trait[] => {
   const trait = (kind: Trait['kind'], read: (one: UnitOnNode) => string | undefined): Trait => ({
     kind,
-    name: kind === 'running' ? 'running version' : kind === 'enablement' ? 'start at boot' : kind,
+    name: TRAIT_NAMES[kind] ?? kind,
     values: units.map(read),
   });
   return [

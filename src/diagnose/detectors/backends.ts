@@ -15,11 +15,11 @@ import type { Service, Topology } from '../../model/topology.ts';
 import { loggedBackends } from '../signals/log-errors.ts';
 import type { Detection, Detector } from './detector.ts';
 
-const NAMED = 3;
+const MAX_NAMES = 3;
 
 /** What is wrong with one backend of one balancer. `text` follows the name of the balancer. */
 type Shortage = {
-  readonly role: (typeof ROLES)[number];
+  readonly role: (typeof ROLES_BY_SEVERITY)[number];
   readonly text: string;
   readonly impact: string;
   readonly sinceMs: number;
@@ -27,15 +27,16 @@ type Shortage = {
 };
 
 /** The most serious first. */
-const ROLES = ['warning', 'anomaly', 'notice'] as const;
+const ROLES_BY_SEVERITY = ['warning', 'anomaly', 'notice'] as const;
 
-const hasRoles = ({ quorum, replication, titles, checks }: Service): boolean =>
+/** Whether the members of the service have different roles, such as primary and replica. */
+const hasMemberRoles = ({ quorum, replication, titles, checks }: Service): boolean =>
   Boolean(quorum ?? replication ?? titles?.roles) ||
   checks.flatMap(fieldsOf).some(({ role }) => role === 'raft');
 
 const namesText = (backend: Backend, servers: readonly UnusableServer[]): string => {
   const names = servers.map(({ name }) => name).toSorted();
-  return `${names.length === 1 ? 'server' : 'servers'} ${shortList(names, NAMED)} of ${backend.name}`;
+  return `${names.length === 1 ? 'server' : 'servers'} ${shortList(names, MAX_NAMES)} of ${backend.name}`;
 };
 
 const reasonText = (servers: readonly UnusableServer[]): string => {
@@ -57,13 +58,16 @@ const servicesBehind = (topology: Topology, balancer: Service, backend: string):
 const failedServers = (
   { usual, usable, unusable }: Backend,
   down: readonly UnusableServer[],
-  behind: readonly Service[],
+  backendServices: readonly Service[],
   { services }: Topology,
 ): readonly UnusableServer[] => {
-  const missing = usual - usable - (unusable.length - down.length);
-  if (behind.length > 0 && !behind.some(hasRoles)) return down;
+  const otherwiseUnusable = unusable.length - down.length;
+  const missingCount = usual - usable - otherwiseUnusable;
+  if (backendServices.length > 0 && !backendServices.some(hasMemberRoles)) return down;
   // Without roles in the cluster, only a server that answers may be a replica of a database elsewhere.
-  return down.filter(({ declines }, index) => index < missing || !(declines || services.some(hasRoles)));
+  return down.filter(
+    ({ declines }, index) => index < missingCount || !(declines || services.some(hasMemberRoles)),
+  );
 };
 
 const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth): Shortage | [] => {
@@ -85,13 +89,14 @@ const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth)
     const shortage = describe('anomaly', unusable.slice(0, 1), `has just lost the last server of ${name}`);
     return { ...shortage, impact: 'It is not known yet whether that lasts.' };
   }
-  const lasting = unusable.filter(({ sinceMs }) => atMs - sinceMs >= FAILOVER_MS);
-  const { down = [], maintenance = [] } = Object.groupBy(lasting, ({ state }) => state);
-  const failed = failedServers(backend, down, servicesBehind(topology, balancer, name), topology);
-  if (failed.length > 0) return describe('warning', failed, `has lost ${namesText(backend, failed)}`);
+  const longUnusable = unusable.filter(({ sinceMs }) => atMs - sinceMs >= FAILOVER_MS);
+  const { down = [], maintenance = [] } = Object.groupBy(longUnusable, ({ state }) => state);
+  const lostServers = failedServers(backend, down, servicesBehind(topology, balancer, name), topology);
+  if (lostServers.length > 0)
+    return describe('warning', lostServers, `has lost ${namesText(backend, lostServers)}`);
   if (maintenance.length > 0)
     return describe('notice', maintenance, `has ${namesText(backend, maintenance)} in maintenance`);
-  if (down.length === 0 || topology.services.some(hasRoles)) return [];
+  if (down.length === 0 || topology.services.some(hasMemberRoles)) return [];
   return describe('notice', down, `does not use ${namesText(backend, down)}`);
 };
 
@@ -103,14 +108,16 @@ const describeShortage = (
   cluster: ClusterHealth,
 ): Detection | [] => {
   const { topology } = cluster;
-  const named = servicesBehind(topology, balancer, backend).map(({ name }) => name);
-  const services = named.length > 0 ? named : allDependencies(topology, balancer.name);
-  const behind = role === 'warning' ? services.flatMap((name) => membersOf(cluster, name)) : [];
+  const declaredServices = servicesBehind(topology, balancer, backend).map(({ name }) => name);
+  const services = declaredServices.length > 0 ? declaredServices : allDependencies(topology, balancer.name);
+  const backendInstances = role === 'warning' ? services.flatMap((name) => membersOf(cluster, name)) : [];
   // A server that starts is expected to be down, and has a finding of its own.
-  if (behind.some(({ verdict }) => verdict === 'starting')) return [];
-  const failing = behind.filter((one) => isUnhealthy(one) || isOutOfReach(cluster, one.node));
+  if (backendInstances.some(({ verdict }) => verdict === 'starting')) return [];
+  const failingInstances = backendInstances.filter(
+    (one) => isUnhealthy(one) || isOutOfReach(cluster, one.node),
+  );
   return {
-    role: failing.length > 0 ? 'symptom' : role,
+    role: failingInstances.length > 0 ? 'symptom' : role,
     subjects: instances.map(instanceSubject),
     summary: ({ place }) => `${serviceTitle(topology, balancer.name)} on ${place} ${text}.`,
     reason: { kind: 'warning', text, label: 'backend' },
@@ -118,19 +125,22 @@ const describeShortage = (
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
     changed: { fromMs: sinceMs, toMs: sinceMs },
-    servedBy: failing,
+    servedBy: failingInstances,
   };
 };
 
 /** The most serious shortage of an instance, because a detector has one finding for each subject. */
 const worstShortage = (instance: InstanceState, balancer: Service, cluster: ClusterHealth) => {
-  const [first, ...others] = (loggedBackends(cluster, instance) ?? [])
+  const [worst, ...otherShortages] = (loggedBackends(cluster, instance) ?? [])
     .flatMap((backend) => shortageOf(backend, balancer, cluster))
-    .toSorted((a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role));
-  if (first === undefined) return [];
-  const alike = others.flatMap(({ role, backend }) => (role === first.role ? backend : []));
-  const more = alike.length > 0 ? `; also in ${shortList(alike, NAMED)}` : '';
-  return { ...first, text: `${first.text}${more}`, instance };
+    .toSorted((a, b) => ROLES_BY_SEVERITY.indexOf(a.role) - ROLES_BY_SEVERITY.indexOf(b.role));
+  if (worst === undefined) return [];
+  const equallyBadBackends = otherShortages.flatMap(({ role, backend }) =>
+    role === worst.role ? backend : [],
+  );
+  const moreText =
+    equallyBadBackends.length > 0 ? `; also in ${shortList(equallyBadBackends, MAX_NAMES)}` : '';
+  return { ...worst, text: `${worst.text}${moreText}`, instance };
 };
 
 export const backendServers: Detector = {
@@ -143,10 +153,12 @@ export const backendServers: Detector = {
     cluster.topology.services
       .filter(({ logsBackends }) => logsBackends)
       .flatMap((balancer) => {
-        const all = membersOf(cluster, balancer.name).flatMap((one) => worstShortage(one, balancer, cluster));
-        return groupsOf(all, ({ text }) => text).flatMap((alike) => {
-          const [earliest] = alike.toSorted((a, b) => a.sinceMs - b.sinceMs);
-          const instances = alike.map(({ instance }) => instance);
+        const shortages = membersOf(cluster, balancer.name).flatMap((one) =>
+          worstShortage(one, balancer, cluster),
+        );
+        return groupsOf(shortages, ({ text }) => text).flatMap((group) => {
+          const [earliest] = group.toSorted((a, b) => a.sinceMs - b.sinceMs);
+          const instances = group.map(({ instance }) => instance);
           return earliest ? describeShortage(earliest, balancer, instances, cluster) : [];
         });
       }),

@@ -13,10 +13,10 @@ import { plural } from '../../model/text/durations.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** The texts of each failure: a short reason, and the predicates for one certificate and for several. */
-const TEXTS: Readonly<Record<TlsFailure, readonly [why: string, one: string, many: string]>> = {
-  'tls-expired': ['expired', 'has expired', 'have expired'],
-  'tls-untrusted': ['not trusted', 'is not trusted', 'are not trusted'],
-  'tls-name': ['wrong name', 'names another host', 'name other hosts'],
+const TEXTS: Readonly<Record<TlsFailure, Readonly<Record<'label' | 'singular' | 'plural', string>>>> = {
+  'tls-expired': { label: 'expired', singular: 'has expired', plural: 'have expired' },
+  'tls-untrusted': { label: 'not trusted', singular: 'is not trusted', plural: 'are not trusted' },
+  'tls-name': { label: 'wrong name', singular: 'names another host', plural: 'name other hosts' },
 };
 
 type BadCertificate = {
@@ -33,46 +33,46 @@ const badCertificateOf = (instance: InstanceState, { facts }: ClusterHealth): re
   const results = instance.checks
     .filter(({ verdict }) => verdict === 'failing' || verdict === 'degraded')
     .map(({ id }) => facts.checks.get(id)?.last);
-  const [failure, ...others] = results.map((result) =>
+  const [failure, ...otherFailures] = results.map((result) =>
     result?.ok === false ? result.failure.kind : undefined,
   );
-  if (!isTlsFailure(failure) || !others.every(isTlsFailure)) return [];
+  if (!isTlsFailure(failure) || !otherFailures.every(isTlsFailure)) return [];
   const certificate = results[0]?.certificate;
   return [{ instance, failure, key: (certificate && certificateKey(certificate)) ?? instance.node }];
 };
 
-const describe = (all: readonly BadCertificate[], failure: TlsFailure): Detection => {
-  const instances = all.map(({ instance }) => instance);
+const describeCertificates = (badCertificates: readonly BadCertificate[], failure: TlsFailure): Detection => {
+  const instances = badCertificates.map(({ instance }) => instance);
   const nodes = [...new Set(instances.map(({ node }) => node))];
   const service = unanimous(instances.map((instance) => instance.service));
-  const isSingleCertificate = new Set(all.map(({ key }) => key)).size === 1;
-  const what = isSingleCertificate ? 'certificate' : 'certificates';
+  const isSingleCertificate = new Set(badCertificates.map(({ key }) => key)).size === 1;
+  const noun = isSingleCertificate ? 'certificate' : 'certificates';
   const isExpired = failure === 'tls-expired';
   const expiries = instances.flatMap(
     ({ certificateNotAfterMs }) => (isExpired && certificateNotAfterMs) || [],
   );
-  const common: Detection = {
+  const baseDetection: Detection = {
     subjects: instances.map(instanceSubject),
     coversUnexplained: instances,
     reason: { kind: 'certificate', failure },
     brokeAtMs: expiries.length === 0 ? undefined : Math.min(...expiries),
     advice: (names) =>
-      `${isExpired ? 'renew' : 'replace'} the ${what} of ${service ? `${service} on ` : ''}${names.nodes}`,
+      `${isExpired ? 'renew' : 'replace'} the ${noun} of ${service ? `${service} on ` : ''}${names.nodes}`,
     ...(isExpired && { adviceReason: 'expired; if its file was already renewed, reload the service' }),
   };
-  if (service !== undefined) return common;
-  const [why, one, many] = TEXTS[failure];
+  if (service !== undefined) return baseDetection;
+  const texts = TEXTS[failure];
   const count = plural(instances.length, nodes.length === 1 ? 'service' : 'instance');
   return {
-    ...common,
+    ...baseDetection,
     subjects: nodes.map(nodeSubject),
     services: instances.map((instance) => instance.service),
-    what,
-    why,
+    what: noun,
+    why: texts.label,
     priority: 'instance-down',
     mayBeLocal: true,
     summary: ({ place }) =>
-      `The ${what} of ${place} ${isSingleCertificate ? one : many}: ${count} there cannot be trusted.`,
+      `The ${noun} of ${place} ${isSingleCertificate ? texts.singular : texts.plural}: ${count} there cannot be trusted.`,
   };
 };
 
@@ -82,16 +82,22 @@ export const certificate: Detector = {
   condition: 'A check meets a certificate that has expired, is not trusted or has the wrong name.',
   isCandidate: true,
   detect: (cluster) => {
-    const all = suspectInstances(cluster).flatMap((instance) => badCertificateOf(instance, cluster));
-    return [...Map.groupBy(all, ({ failure }) => failure)].flatMap(([failure, bad]) => {
-      const byNode = Map.groupBy(bad, ({ instance }) => instance.node);
-      const byKey = Map.groupBy(bad, ({ key }) => key);
-      const affectsSeveralServices = ({ instance, key }: BadCertificate): boolean =>
-        [byNode.get(instance.node), byKey.get(key)].some((same) =>
-          same?.some((other) => other.instance.service !== instance.service),
+    const badCertificates = suspectInstances(cluster).flatMap((instance) =>
+      badCertificateOf(instance, cluster),
+    );
+    return [...Map.groupBy(badCertificates, ({ failure }) => failure)].flatMap(
+      ([failure, withThisFailure]) => {
+        const byNode = Map.groupBy(withThisFailure, ({ instance }) => instance.node);
+        const byKey = Map.groupBy(withThisFailure, ({ key }) => key);
+        const affectsSeveralServices = ({ instance, key }: BadCertificate): boolean =>
+          [byNode.get(instance.node), byKey.get(key)].some((group) =>
+            group?.some((other) => other.instance.service !== instance.service),
+          );
+        const groups = groupsOf(withThisFailure, (one) =>
+          affectsSeveralServices(one) ? '' : one.instance.service,
         );
-      const groups = groupsOf(bad, (one) => (affectsSeveralServices(one) ? '' : one.instance.service));
-      return groups.map((group) => describe(group, failure));
-    });
+        return groups.map((group) => describeCertificates(group, failure));
+      },
+    );
   },
 };

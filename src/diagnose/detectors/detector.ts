@@ -15,7 +15,7 @@ import type { LogReader } from '../signals/log-errors.ts';
 import type { Proposal } from '../steps/proposal.ts';
 
 /** Names for the subjects of a finding, which are known only after equal detections have been merged. */
-type Names = {
+export type SubjectNames = {
   /** The nodes as a list: "node02, node03". */
   readonly nodes: string;
   /** The nodes inside a sentence: "node02 and node03", "all 4 nodes of rack-a". */
@@ -29,10 +29,10 @@ type Names = {
 };
 
 /** A fixed text, or one that names the subjects. */
-export type Template = string | ((names: Names) => string);
+export type Template = string | ((names: SubjectNames) => string);
 
 /** The fields that a detector may set itself. Each has a default, which `link/build.ts` derives from the subjects. */
-type Optional =
+type OptionalField =
   | 'variant'
   | 'verdict'
   | 'priority'
@@ -57,7 +57,7 @@ type Optional =
   | 'isRestartSeries';
 
 /** One problem, as one detector sees it. See `Finding` for the fields that they share. */
-export type Detection = Partial<Pick<Finding, Optional>> & {
+export type Detection = Partial<Pick<Finding, OptionalField>> & {
   readonly subjects: readonly Subject[];
   /** The "chainfire" of "chainfire on node02". The default is the names of the subjects. */
   readonly what?: string;
@@ -88,10 +88,11 @@ export type Detection = Partial<Pick<Finding, Optional>> & {
   readonly servedBy?: readonly InstanceState[];
 };
 
+/** A detection together with the detector that has reported it. */
 export type Detected = Detection & { readonly detector: Detector };
 
 /** Flags that tell other code how to treat a kind of finding. All are optional. */
-type Traits = {
+type DetectorFlags = {
   /** The finding is concluded from several facts, and not reported by a node or a check. */
   readonly isInferred?: true;
   /**
@@ -140,7 +141,7 @@ export type Description = {
   readonly condition: string;
 };
 
-export type Detector = Traits &
+export type Detector = DetectorFlags &
   Description & {
     /** The default is `cause`. */
     readonly role?: FindingRole;
@@ -168,8 +169,8 @@ type InstanceRule = Omit<Detector, 'detect'> & {
 };
 
 /** Makes a detector from a rule. A match becomes a cause unless a dependency or an earlier detector explains it. */
-export const instanceDetector = ({ matches, ...rest }: InstanceRule): Detector => ({
-  ...rest,
+export const instanceDetector = ({ matches, ...description }: InstanceRule): Detector => ({
+  ...description,
   isCandidate: true,
   isPerInstance: true,
   detect: (cluster) =>

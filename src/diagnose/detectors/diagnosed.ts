@@ -14,7 +14,7 @@ import type { Description, Detector, Template } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
 /** Returns a short description of the fault, and the manual step that fixes it. */
-const describe = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
+const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
   switch (fault.kind) {
     case 'filtered':
       return [
@@ -60,12 +60,19 @@ const detectorFor = (description: Description & Pick<DiagnosedFault, 'kind'>): D
     matches: (instance, cluster) => {
       const fault = diagnosedFaults(cluster).get(instance);
       if (fault?.kind !== description.kind) return false;
-      const [why, advice] = describe(fault);
+      const [problemText, advice] = describeFault(fault);
       // A firewall that blocks only this host, and no other node, harms no other service.
       const isHarmlessToOthers =
         fault.kind === 'filtered' &&
         triesTo(cluster, instance.node, fault.port).every((one) => one.isThrough);
-      return { reason: undefined, why, obstacle: why, variant: why, advice, isHarmlessToOthers };
+      return {
+        reason: undefined,
+        why: problemText,
+        obstacle: problemText,
+        variant: problemText,
+        advice,
+        isHarmlessToOthers,
+      };
     },
   });
 

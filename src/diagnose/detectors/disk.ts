@@ -32,10 +32,12 @@ const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHe
     };
   });
   // The node itself can be the subject of only one cause.
-  const shared = disks.filter(({ blamesInstances }) => !blamesInstances);
+  const nodeWideDisks = disks.filter(({ blamesInstances }) => !blamesInstances);
   return [
     ...disks.filter(({ blamesInstances }) => blamesInstances),
-    ...shared.slice(0, 1).map((first) => ({ ...first, running: shared.flatMap(({ running }) => running) })),
+    ...nodeWideDisks
+      .slice(0, 1)
+      .map((first) => ({ ...first, running: nodeWideDisks.flatMap(({ running }) => running) })),
   ];
 };
 
@@ -45,14 +47,14 @@ export const disk: Detector = {
   condition: 'A file system is full, out of inodes or unexpectedly read-only.',
   detect: (cluster) => {
     const disks = [...cluster.nodes.values()].flatMap((node) => faultyDisksOn(node, cluster));
-    const alike = groupsOf(disks, ({ fault, running, blamesInstances }) =>
+    const groups = groupsOf(disks, ({ fault, running, blamesInstances }) =>
       [fault.kind, fault.mount, ...(blamesInstances ? running.map(({ service }) => service) : [])].join(' '),
     );
-    return alike.map((same): Detection => {
-      const [first] = same;
-      const covers = same.flatMap(({ running }) => running);
+    return groups.map((group): Detection => {
+      const [first] = group;
+      const covers = group.flatMap(({ running }) => running);
       const reason = { kind: 'host', fault: first.fault } as const;
-      const common: Detection = {
+      const baseDetection: Detection = {
         subjects: covers.map(instanceSubject),
         services: covers.map(({ service }) => service),
         covers,
@@ -60,10 +62,10 @@ export const disk: Detector = {
         // A restart frees no space, and the service may fail to start on a full disk.
         advice: ({ nodes }) => `${diskObstacle(reason)?.first}: ${nodes}`,
       };
-      if (first.blamesInstances) return common;
+      if (first.blamesInstances) return baseDetection;
       return {
-        ...common,
-        subjects: same.map(({ node }) => nodeSubject(node)),
+        ...baseDetection,
+        subjects: group.map(({ node }) => nodeSubject(node)),
         summary: ({ place }) => `${reasonText(reason)} on ${place}.`,
         impact: 'Writes to that disk fail. The impact on users is not known.',
       };
@@ -86,15 +88,15 @@ export const nearlyFullDisk: Detector = singleDetector(
   'warning',
   (cluster) => {
     const disks = [...cluster.nodes.values()].flatMap((node) => nearlyFullOn(node, cluster));
-    const [first, ...others] = groupsOf(disks, ({ mount }) => mount);
+    const [first, ...otherGroups] = groupsOf(disks, ({ mount }) => mount);
     if (first === undefined) return undefined;
     const [{ mount }] = first;
-    const places = others.flat().map((other) => `${other.mount} on ${other.node}`);
-    const more = places.length === 0 ? '' : ` Also nearly full: ${listNames(places)}.`;
+    const otherMounts = otherGroups.flat().map((other) => `${other.mount} on ${other.node}`);
+    const moreText = otherMounts.length === 0 ? '' : ` Also nearly full: ${listNames(otherMounts)}.`;
     return {
       subjects: first.map(({ node }) => nodeSubject(node)),
       why: `${mount} is nearly full`,
-      summary: ({ place }) => `${mount} is nearly full on ${place}.${more}`,
+      summary: ({ place }) => `${mount} is nearly full on ${place}.${moreText}`,
       impact: 'Writes there fail when no space is left.',
       advice: ({ nodes }) => `free space in ${mount} on ${nodes}`,
     };

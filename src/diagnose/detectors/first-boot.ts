@@ -1,7 +1,7 @@
 /**
  * Detects the causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit
- * that joins a cluster, may have failed or may hang. Or units were left behind: systemd stopped them together with a unit that they
- * require, and did not start them again when that unit came back.
+ * that joins a cluster, may have failed or may hang. Or units were "left behind": systemd stopped them together with a
+ * unit that they require, and did not start them again when that unit came back.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
@@ -27,11 +27,11 @@ type StepOnNode = { readonly step: StepState; readonly node: NodeName };
 
 /** Says what follows from the step's problem, if no instance shows it: "and iam-initial-setup waits for it". */
 const effectText = (
-  waiting: readonly StepState[],
+  waitingSteps: readonly StepState[],
   service: Service | undefined,
   cluster: ClusterHealth,
 ): string => {
-  if (waiting[0]) return `and ${waiting[0].name} waits for it`;
+  if (waitingSteps[0]) return `and ${waitingSteps[0].name} waits for it`;
   // A member that has not joined may pass all its checks, so the service is not called healthy.
   return service && cluster.services.get(service.name)?.verdict === 'ok'
     ? `but ${service.title} is running`
@@ -40,36 +40,36 @@ const effectText = (
 
 const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
   const [{ step, node }] = failures;
-  const waiting = cluster.nodes.get(node)?.steps.filter(({ by }) => by === step.unit) ?? [];
+  const waitingSteps = cluster.nodes.get(node)?.steps.filter(({ by }) => by === step.unit) ?? [];
   const service = serviceByName(cluster.topology, step.service ?? '');
   // The number of attempts is left out, so that the headline does not change with each attempt.
   const failure = reasonText(step.reason.kind === 'step-failed' ? { ...step.reason, tries: 1 } : step.reason);
-  const common: Detection = {
+  const baseDetection: Detection = {
     subjects: failures.map((one) => stepSubject(one.step, one.node)),
     reason: step.reason,
-    why: joined(reasonText(step.reason), waiting[0] && `blocks ${plural(waiting.length, 'step')}`),
+    why: joined(reasonText(step.reason), waitingSteps[0] && `blocks ${plural(waitingSteps.length, 'step')}`),
   };
   const isNeeded = failures.some(
     (one) => instanceAt(cluster, { service: service?.name ?? '', node: one.node })?.unmet === step.unit,
   );
   if (service !== undefined && isNeeded) {
-    const lacks = `${service.title} has not ${service.quorum ? 'joined' : 'been set up'}`;
-    const summary: Template = ({ place }) => `${lacks} on ${place}: ${step.name} ${failure}.`;
-    return { ...common, priority: 'not-joined', summary };
+    const consequence = `${service.title} has not ${service.quorum ? 'joined' : 'been set up'}`;
+    const summary: Template = ({ place }) => `${consequence} on ${place}: ${step.name} ${failure}.`;
+    return { ...baseDetection, priority: 'not-joined', summary };
   }
-  const effect = effectText(waiting, service, cluster);
+  const effect = effectText(waitingSteps, service, cluster);
   const summary: Template = ({ place }) => `${step.name} on ${place} ${joined(failure, effect)}.`;
-  return { ...common, priority: 'minor', summary };
+  return { ...baseDetection, priority: 'minor', summary };
 };
 
 /** The steps in this state that are no symptom of their service. Those that log the same error form one group. */
 const stepsIn = (cluster: ClusterHealth, state: StepState['state']): readonly Group<StepOnNode>[] => {
-  const found = [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
+  const matchingSteps = [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
     steps
       .filter((step) => step.state === state && !isSymptomStep(cluster, node, step))
       .map((step) => ({ step, node })),
   );
-  return groupsOf(found, ({ step, node }) => {
+  return groupsOf(matchingSteps, ({ step, node }) => {
     const { log = '' } = readFailureLog(stepSubject(step, node), cluster);
     return `${step.unit} ${templateOf(log)}`;
   });
@@ -81,15 +81,15 @@ export const failedStep: Detector = {
   title: 'Boot step failed',
   condition: 'A one-shot unit that sets up a service has failed.',
   hasUnitsDown: true,
-  detect: (cluster) => stepsIn(cluster, 'failed').map((same) => describeFailure(same, cluster)),
+  detect: (cluster) => stepsIn(cluster, 'failed').map((group) => describeFailure(group, cluster)),
   inspect: readFailureLog,
   steps: rerunFailed,
 };
 
-const describeLateness = (late: Group<StepOnNode>): Detection => {
-  const [{ step }] = late;
+const describeLateness = (lateSteps: Group<StepOnNode>): Detection => {
+  const [{ step }] = lateSteps;
   return {
-    subjects: late.map((one) => stepSubject(one.step, one.node)),
+    subjects: lateSteps.map((one) => stepSubject(one.step, one.node)),
     reason: step.reason,
     verdict: 'late',
     priority: 'minor',
@@ -122,16 +122,17 @@ export const lateStep: Detector = {
 const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) => {
   const instances = suspectInstances(cluster).filter((instance) => instance.node === node);
   const unitOf = (service = ''): UnitName => serviceByName(cluster.topology, service)?.unit ?? '';
-  const directlyLeft = [
+  const directlyStopped = [
     ...steps.flatMap(({ state, unit, by }) => (state === 'left-behind' ? { unit, after: by } : [])),
     ...instances.flatMap(({ service, left }) => (left ? { unit: unitOf(service), after: left.after } : [])),
   ];
+  // Add the steps and instances that wait for those units, directly or indirectly.
   const units = closure(
-    directlyLeft.map(({ unit }) => unit),
-    (stopped) => [
-      ...steps.flatMap(({ unit, by }) => (by === stopped ? unit : [])),
+    directlyStopped.map(({ unit }) => unit),
+    (stoppedUnit) => [
+      ...steps.flatMap(({ unit, by }) => (by === stoppedUnit ? unit : [])),
       ...instances.flatMap(({ service, unit, blockedBy }) =>
-        unit && isIdle(unit) && unitOf(blockedBy?.service) === stopped ? unitOf(service) : [],
+        unit && isIdle(unit) && unitOf(blockedBy?.service) === stoppedUnit ? unitOf(service) : [],
       ),
     ],
   );
@@ -139,7 +140,8 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
     instances: instances.filter(({ service }) => units.includes(unitOf(service))),
     steps: steps.flatMap((step) => (units.includes(step.unit) ? stepSubject(step, node) : [])),
     /** The required units that were restarted without their dependents. */
-    after: directlyLeft.flatMap(({ after }) => after ?? []),
+    after: directlyStopped.flatMap(({ after }) => after ?? []),
+    /** Only steps were left behind, and no instance needs them. */
     isHarmless: instances.every(({ left, unmet = '' }) => left === undefined && !units.includes(unmet)),
   };
 };
@@ -154,29 +156,33 @@ export const leftBehind: Detector = {
   needsOnlyStart: true,
   aftermath: 'stopped with another service, and not started again',
   detect: (cluster) => {
-    const withInstances = new Set(suspectInstances(cluster).flatMap(({ left, node }) => (left ? node : [])));
-    const all = [...cluster.nodes.values()]
+    const nodesWithStoppedInstances = new Set(
+      suspectInstances(cluster).flatMap(({ left, node }) => (left ? node : [])),
+    );
+    const stoppedPerNode = [...cluster.nodes.values()]
       .filter(
-        ({ name, steps }) => withInstances.has(name) || steps.some(({ state }) => state === 'left-behind'),
+        ({ name, steps }) =>
+          nodesWithStoppedInstances.has(name) || steps.some(({ state }) => state === 'left-behind'),
       )
       .map((node) => leftBehindOn(node, cluster));
-    if (all.length === 0) return [];
-    const covers = all.flatMap(({ instances }) => instances);
-    const subjects = [...covers.map(instanceSubject), ...all.flatMap(({ steps }) => steps)];
-    const [first = '', ...others] = new Set(subjects.map(subjectWord));
-    const restarted = unanimous(all.flatMap(({ after }) => after));
-    const when = restarted === undefined ? '' : ` after ${unitLabel(restarted)} restarted`;
+    if (stoppedPerNode.length === 0) return [];
+    const covers = stoppedPerNode.flatMap(({ instances }) => instances);
+    const subjects = [...covers.map(instanceSubject), ...stoppedPerNode.flatMap(({ steps }) => steps)];
+    const [firstName = '', ...otherNames] = new Set(subjects.map(subjectWord));
+    const restartedUnit = unanimous(stoppedPerNode.flatMap(({ after }) => after));
+    const triggerText = restartedUnit === undefined ? '' : ` after ${unitLabel(restartedUnit)} restarted`;
     return [
       {
         subjects,
         covers,
-        what: others.length === 0 ? first : `${first} and ${plural(others.length, 'other unit')}`,
+        what:
+          otherNames.length === 0 ? firstName : `${firstName} and ${plural(otherNames.length, 'other unit')}`,
         reason: { kind: 'left-behind', of: 'service' },
-        priority: all.every(({ isHarmless }) => isHarmless) ? 'minor' : 'instance-down',
+        priority: stoppedPerNode.every(({ isHarmless }) => isHarmless) ? 'minor' : 'instance-down',
         summary: ({ place }) =>
           subjects.length === 1
-            ? `${first} on ${place} was not restarted${when}.`
-            : `${subjects.length} units on ${place} were not restarted${when}: ${listNames([first, ...others])}.`,
+            ? `${firstName} on ${place} was not restarted${triggerText}.`
+            : `${subjects.length} units on ${place} were not restarted${triggerText}: ${listNames([firstName, ...otherNames])}.`,
       },
     ];
   },

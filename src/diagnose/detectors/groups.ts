@@ -23,7 +23,8 @@ const roleSince = ({ raftSinceMs, sinceMs }: InstanceState): number => raftSince
 const degradedText = ({ name, reason }: ServiceState, { topology }: ClusterHealth): string =>
   `${serviceTitle(topology, name)} is degraded: ${reasonText(reason)}.`;
 
-const disputes = (cluster: ClusterHealth): readonly Detection[] =>
+/** One detection for each group whose members disagree about their leader or about its size. */
+const splitGroups = (cluster: ClusterHealth): readonly Detection[] =>
   [...cluster.services.values()].flatMap((service) => {
     const { kind, nodes, sizes } = splitIn(service) ?? {};
     if (nodes === undefined || sizes === undefined) return [];
@@ -58,7 +59,7 @@ const disputes = (cluster: ClusterHealth): readonly Detection[] =>
  * restart, because the leader that steps down loses the changes that only it has accepted. If members report different
  * group sizes, the member with the smallest group is restarted.
  */
-const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
+const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const [service = ''] = cause.services;
   const group = cluster.services.get(service) ?? {};
   const nodes = concurrentLeadersOf(group);
@@ -69,10 +70,10 @@ const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
     return tryRestart(cause, cluster, smallestFirst.slice(0, 1));
   }
   const leaders = nodes.flatMap((node) => instanceAt(cluster, { service, node }) ?? []);
-  const lone = loneLeader(service, cluster);
+  const isolatedLeader = loneLeader(service, cluster);
   return [
     { ...manualStep({ ...cause, nodes }, cluster, splitRemedy(group), leaders), why: CUT_FIRST },
-    ...tryRestart(cause, cluster, lone ? [lone] : []).map((step) => ({
+    ...tryRestart(cause, cluster, isolatedLeader ? [isolatedLeader] : []).map((step) => ({
       ...step,
       why: LONE_LEADER,
       brings: [],
@@ -81,7 +82,7 @@ const disputeSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
 };
 
 /** Several primaries raise no alarm while a failover may explain them, but they are not healthy either. */
-const recentRivals = ({ services, topology }: ClusterHealth): readonly Detection[] =>
+const possibleFailovers = ({ services, topology }: ClusterHealth): readonly Detection[] =>
   [...services.values()].flatMap(({ name, primaries }): Detection | [] => {
     if (primaries === undefined || primaries.isSplit || primaries.rivals.length === 0) return [];
     const { rivals, sinceMs } = primaries;
@@ -100,15 +101,15 @@ export const GROUP_DETECTORS: readonly Detector[] = [
     condition: 'Several members claim to lead, or they report different sizes of their group.',
     isGroupFault: true,
     isCandidate: true,
-    detect: disputes,
-    steps: disputeSteps,
+    detect: splitGroups,
+    steps: splitGroupSteps,
   },
   {
     kind: 'failover',
     title: 'Possible failover',
     condition: 'Several members claim to be the primary, but only since a moment ago.',
     role: 'anomaly',
-    detect: recentRivals,
+    detect: possibleFailovers,
   },
   {
     // This is the fallback cause for a service that fails while none of its members is at fault.
@@ -127,8 +128,8 @@ export const GROUP_DETECTORS: readonly Detector[] = [
           summary: degradedText(service, cluster),
         })),
     steps: (cause, cluster) => {
-      const voting = cause.services.flatMap((name) => membersOf(cluster, name)).filter(isVoting);
-      return tryRestart(cause, cluster, voting.slice(0, 1));
+      const voters = cause.services.flatMap((name) => membersOf(cluster, name)).filter(isVoting);
+      return tryRestart(cause, cluster, voters.slice(0, 1));
     },
   },
 ];

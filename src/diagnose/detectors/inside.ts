@@ -7,7 +7,7 @@ import { programsByNode } from '../signals/programs.ts';
 import { type Detector, instanceDetector } from './detector.ts';
 
 /** A fault began at most this long before the poll that found it, unless that was the first poll. */
-const READ_EVERY_MS = 16_000;
+const MAX_POLL_GAP_MS = 16_000;
 
 export const INSIDE_DETECTORS: readonly Detector[] = [
   instanceDetector({
@@ -18,7 +18,7 @@ export const INSIDE_DETECTORS: readonly Detector[] = [
     matches: ({ reason }, { facts: { startedAtMs } }) => {
       if (reason?.kind !== 'inside') return false;
       const { kind, impact, remedy, sinceMs = startedAtMs } = reason.fault;
-      const changed = { fromMs: Math.max(startedAtMs, sinceMs - READ_EVERY_MS), toMs: sinceMs };
+      const changed = { fromMs: Math.max(startedAtMs, sinceMs - MAX_POLL_GAP_MS), toMs: sinceMs };
       return {
         variant: kind,
         impact,
@@ -36,8 +36,8 @@ export const INSIDE_DETECTORS: readonly Detector[] = [
     condition: 'A container that belongs to no watched unit keeps crashing or fails its health check.',
     role: 'warning',
     detect: (cluster) =>
-      programsByNode(cluster).flatMap(([node, all]) => {
-        const fault = programsFault(all.filter(({ unit }) => unit === undefined));
+      programsByNode(cluster).flatMap(([node, programs]) => {
+        const fault = programsFault(programs.filter(({ unit }) => unit === undefined));
         if (fault === undefined) return [];
         const { means, impact } = fault;
         return { subjects: [nodeSubject(node)], why: means, summary: `On ${node}, ${means}.`, impact };

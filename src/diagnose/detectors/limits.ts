@@ -22,47 +22,51 @@ import { logErrorsOf } from '../signals/log-errors.ts';
 import { nodeAtAddress, waitStates, waitsFor } from '../signals/waits.ts';
 import type { Description, Detection, Detector } from './detector.ts';
 
-const TRAITS = { isCandidate: true, delaysCallers: true } as const;
+const SLOWDOWN_FLAGS = { isCandidate: true, delaysCallers: true } as const;
 
-/** The fields that all these detections share. `label` is the word for a table cell. */
+/** A slowdown may have begun this long before it was first measured, ms. */
+const ONSET_UNCERTAINTY_MS = 30_000;
+
+/** The fields that all these detections share. `label` is the text for a table cell. */
 const slowdownOf = (
   instances: readonly InstanceState[],
-  why: string,
+  problemText: string,
   label: string,
   sinceMs: number,
 ): Detection => ({
   subjects: instances.map(instanceSubject),
   coversUnexplained: instances,
-  why,
-  obstacle: why,
-  reason: { kind: 'warning', text: why, label },
+  why: problemText,
+  obstacle: problemText,
+  reason: { kind: 'warning', text: problemText, label },
   priority: 'instance-down',
   impact: 'Requests are delayed, or fail.',
   sinceMs,
-  changed: { fromMs: sinceMs - 30_000, toMs: sinceMs },
+  changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
 });
 
 const ownerText = ({ owner }: UnitLimit): string =>
   owner?.replace(/^docker-(\w{12})\w*\.scope$/u, 'container $1') ?? 'another process';
 
-const ofOwner = (limit: UnitLimit): string => (limit.owner === limit.unit ? '' : ` of ${ownerText(limit)}`);
+const ownerSuffix = (limit: UnitLimit): string =>
+  limit.owner === limit.unit ? '' : ` of ${ownerText(limit)}`;
 
 const pidText = ({ value }: UnitLimit): string => (value === undefined ? '' : ` (process ${value})`);
 
-type LimitRow = Description & {
+type LimitDescription = Description & {
   readonly label: string;
   /** Continues the name of the service. */
   readonly predicate: (limit: UnitLimit) => string;
   readonly remedy: (limit: UnitLimit) => string;
 };
 
-const LIMITS: Readonly<Record<UnitLimit['kind'], LimitRow>> = {
+const LIMITS: Readonly<Record<UnitLimit['kind'], LimitDescription>> = {
   cpu: {
     kind: 'cpu-limit',
     title: 'CPU quota reached',
     condition: 'A slow unit or its slice is throttled by CPUQuota in at least half of its periods.',
     label: 'throttled',
-    predicate: (limit) => `is throttled by CPUQuota=${limit.value}%${ofOwner(limit)}`,
+    predicate: (limit) => `is throttled by CPUQuota=${limit.value}%${ownerSuffix(limit)}`,
     remedy: (limit) => `raise CPUQuota= of ${ownerText(limit)}, or find what uses the CPU time`,
   },
   memory: {
@@ -72,7 +76,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitRow>> = {
       'A slow unit or its slice keeps exceeding MemoryHigh, and waits for memory for a fifth of its time.',
     label: 'throttled',
     predicate: (limit) =>
-      `is throttled by MemoryHigh=${Math.round((limit.value ?? 0) / 1024 ** 2)}M${ofOwner(limit)}`,
+      `is throttled by MemoryHigh=${Math.round((limit.value ?? 0) / 1024 ** 2)}M${ownerSuffix(limit)}`,
     remedy: (limit) => `raise MemoryHigh= of ${ownerText(limit)}, or find what uses the memory`,
   },
   tasks: {
@@ -80,7 +84,7 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitRow>> = {
     title: 'New tasks refused',
     condition: 'The kernel refuses new processes or threads of a slow or failing unit because of TasksMax.',
     label: 'task limit',
-    predicate: (limit) => `has reached TasksMax=${limit.value}${ofOwner(limit)}`,
+    predicate: (limit) => `has reached TasksMax=${limit.value}${ownerSuffix(limit)}`,
     remedy: (limit) => `raise TasksMax= of ${ownerText(limit)}, or find what uses the tasks`,
   },
   disk: {
@@ -105,40 +109,48 @@ const LIMITS: Readonly<Record<UnitLimit['kind'], LimitRow>> = {
     title: 'Worker or container suspended',
     condition: 'A process or a container of a slow unit is stopped by a signal, or frozen.',
     label: 'suspended',
-    predicate: (limit) => `has a suspended process${ofOwner(limit)}`,
+    predicate: (limit) => `has a suspended process${ownerSuffix(limit)}`,
     remedy: (limit) => `find out why ${ownerText(limit)}${pidText(limit)} was suspended, and resume it`,
   },
 };
 
-const unitLimits = oncePerCluster((cluster) => withInstances(cluster, cluster.facts.limits, (all) => all));
+const unitLimits = oncePerCluster((cluster) =>
+  withInstances(cluster, cluster.facts.limits, (limits) => limits),
+);
 
-const limitDetector = (limitKind: string, { label, predicate, remedy, ...row }: LimitRow): Detector => ({
-  ...row,
-  ...TRAITS,
+const limitDetector = (
+  limitKind: string,
+  { label, predicate, remedy, ...description }: LimitDescription,
+): Detector => ({
+  ...description,
+  ...SLOWDOWN_FLAGS,
   ...(limitKind !== 'tasks' && { onlyDelays: true }),
   detect: (cluster) => {
     const limits = unitLimits(cluster).filter(({ kind }) => kind === limitKind);
-    return groupsOf(limits, (one) => `${one.instance.service} ${predicate(one)}`).map((same) => {
-      const [first] = same;
-      const instances = same.map(({ instance }) => instance);
+    return groupsOf(limits, (one) => `${one.instance.service} ${predicate(one)}`).map((group) => {
+      const [first] = group;
+      const instances = group.map(({ instance }) => instance);
       const title = serviceTitle(cluster.topology, first.instance.service);
       return {
         ...slowdownOf(
           instances,
           `it ${predicate(first)}`,
           label,
-          Math.min(...same.map(({ sinceMs }) => sinceMs)),
+          Math.min(...group.map(({ sinceMs }) => sinceMs)),
         ),
         summary: ({ place }) => `${title} on ${place} ${predicate(first)}.`,
         // A process id is valid on one node only.
         advice: ({ nodes }) =>
-          `on ${nodes}, ${remedy(same.length > 1 ? { ...first, value: undefined } : first)}`,
+          `on ${nodes}, ${remedy(group.length > 1 ? { ...first, value: undefined } : first)}`,
       };
     });
   },
 });
 
-/** A slow flow. `peer` is the node at its other end, if that is in the cluster. */
+/**
+ * The slow connections between one unit and one port. `peer` is the node at their other end, if that is in the
+ * cluster.
+ */
 type SlowFlow = FlowLevel & { readonly instance: InstanceState; readonly peer: NodeName | undefined };
 
 const nodesOf = ({ instance, peer }: SlowFlow): readonly NodeName[] =>
@@ -146,36 +158,42 @@ const nodesOf = ({ instance, peer }: SlowFlow): readonly NodeName[] =>
 
 const peerText = ({ host, port }: SlowFlow): string => (host === '' ? `the clients of port ${port}` : host);
 
+/** "to node02", or "between node01 and node02". */
+const pathText = (flow: SlowFlow, nodes: readonly NodeName[]): string => {
+  if (flow.peer === undefined) return `between ${listNodes(nodes)} and ${peerText(flow)}`;
+  if (nodes.length === 1) return `to ${nodes[0]}`;
+  return `between ${nodes.length > 2 ? listNodes(nodes) : nodes.join(' and ')}`;
+};
+
 /** Describes slow flows by the nodes that all of them have in common. */
 const describePath = (flows: Group<SlowFlow>): Detection => {
   const [first] = flows;
-  const all = [...new Set(flows.flatMap(nodesOf))].toSorted();
-  const common = all.filter((node) => flows.every((flow) => nodesOf(flow).includes(node)));
-  const nodes = common.length > 0 ? common : all;
-  const ends = first.peer === undefined ? [listNodes(nodes), peerText(first)] : nodes;
-  const path =
-    ends.length === 1
-      ? `to ${ends[0]}`
-      : `between ${first.peer && ends.length > 2 ? listNodes(ends) : ends.join(' and ')}`;
-  const ms = Math.max(...flows.map((flow) => flow.ms));
-  const why = ms > 0 ? `a round trip takes up to ${formatLatency(ms)}` : 'packets are lost and retransmitted';
+  const involvedNodes = [...new Set(flows.flatMap(nodesOf))].toSorted();
+  const commonNodes = involvedNodes.filter((node) => flows.every((flow) => nodesOf(flow).includes(node)));
+  const nodes = commonNodes.length > 0 ? commonNodes : involvedNodes;
+  const path = pathText(first, nodes);
+  const roundTripMs = Math.max(...flows.map((flow) => flow.ms));
+  const problemText =
+    roundTripMs > 0
+      ? `a round trip takes up to ${formatLatency(roundTripMs)}`
+      : 'packets are lost and retransmitted';
   const sinceMs = Math.min(...flows.map((flow) => flow.sinceMs));
   return {
     ...slowdownOf(
       flows.map(({ instance }) => instance),
-      why,
+      problemText,
       'slow path',
       sinceMs,
     ),
     subjects: nodes.map(nodeSubject),
     mayBeEffect: true,
-    summary: `The network ${path} is slow: ${why}.`,
+    summary: `The network ${path} is slow: ${problemText}.`,
     advice: `check the network ${path}: ping, mtr, tc qdisc, the MTU`,
   };
 };
 
 /** An instance that waits for a peer loses its time there, and not on a path that leads elsewhere. */
-const isOnTheWay = ({ instance, host, peer }: SlowFlow, cluster: ClusterHealth): boolean =>
+const isOnRequestPath = ({ instance, host, peer }: SlowFlow, cluster: ClusterHealth): boolean =>
   peer !== undefined ||
   (waitStates(cluster).get(instance)?.hops ?? []).every(({ wait }) => wait.host === host);
 
@@ -184,7 +202,7 @@ const slowPaths = (cluster: ClusterHealth): readonly Detection[] => {
     .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
     .map((flow) => ({ ...flow, peer: nodeAtAddress(cluster, flow.host, flow.instance.node) }))
     .filter(({ peer, instance }) => peer !== instance.node)
-    .filter((flow) => isOnTheWay(flow, cluster));
+    .filter((flow) => isOnRequestPath(flow, cluster));
   return groupsOf(flows, (flow) => (flow.peer ? '' : peerText(flow))).map(describePath);
 };
 
@@ -201,6 +219,7 @@ const mainClients = oncePerCluster((cluster) =>
   withInstances(cluster, cluster.facts.waits, (facts) => facts.mainClients),
 );
 
+/** A client host that holds most of the connections to the server `instance`. */
 type MainClient = NonNullable<NodeWaits['mainClients']>[number] & { readonly instance: InstanceState };
 
 /** The unit behind a main client's connections; undefined if they belong to several, or to a host that is not watched. */
@@ -210,8 +229,8 @@ const poolOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHea
   const isToServer = (flow: Flow): boolean =>
     flow.port === port && nodeAtAddress(cluster, flow.host, node) === instance.node;
   const pool = pools.find((one) => isToServer(one) && one.count > count / 2);
-  const waiting = waits.find((one) => isToServer(one) && one.unit === pool?.unit)?.count ?? 0;
-  return pool && { ...pool, node, isWaiting: waiting > pool.count / 3 };
+  const waitingCount = waits.find((one) => isToServer(one) && one.unit === pool?.unit)?.count ?? 0;
+  return pool && { ...pool, node, isWaiting: waitingCount > pool.count / 3 };
 };
 
 /** Names a main client. A proxy that has a main client itself only passes that one's connections on. */
@@ -232,7 +251,9 @@ const clientText = (client: MainClient, cluster: ClusterHealth, followsProxy = t
 const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean => {
   const { instance, host } = client;
   const pool = poolOf(client, cluster);
-  if (pool ? pool.isWaiting : nodeAtAddress(cluster, host, instance.node)) return false;
+  if (pool?.isWaiting) return false;
+  // On a watched node, only a single unit can be blamed.
+  if (pool === undefined && nodeAtAddress(cluster, host, instance.node)) return false;
   const reportsLimit = ({ name, text, isNew }: NodeError): boolean =>
     isNew &&
     CONNECTION_LIMIT.test(text) &&
@@ -247,24 +268,24 @@ const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean =>
 
 const describeMainClient = (client: MainClient, cluster: ClusterHealth): Detection => {
   const { instance, port, count, total, sinceMs } = client;
-  const who = clientText(client, cluster);
-  const holds = `${who} holds ${Math.min(poolOf(client, cluster)?.count ?? count, count)} of the ${total} connections`;
+  const clientName = clientText(client, cluster);
+  const holdingText = `${clientName} holds ${Math.min(poolOf(client, cluster)?.count ?? count, count)} of the ${total} connections`;
   return {
-    ...slowdownOf([instance], `${holds} to port ${port}`, 'connections', sinceMs),
-    summary: `${client.host === '' ? asSentence(holds) : holds} to ${serviceTitle(cluster.topology, instance.service)} on ${instance.node}.`,
-    advice: `find out why ${who} keeps so many connections open (ss -tn sport :${port} on ${instance.node})`,
+    ...slowdownOf([instance], `${holdingText} to port ${port}`, 'connections', sinceMs),
+    summary: `${client.host === '' ? asSentence(holdingText) : holdingText} to ${serviceTitle(cluster.topology, instance.service)} on ${instance.node}.`,
+    advice: `find out why ${clientName} keeps so many connections open (ss -tn sport :${port} on ${instance.node})`,
     mayBeEffect: true,
   };
 };
 
 export const LIMIT_DETECTORS: readonly Detector[] = [
-  ...Object.entries(LIMITS).map(([kind, row]) => limitDetector(kind, row)),
+  ...Object.entries(LIMITS).map(([kind, description]) => limitDetector(kind, description)),
   {
     kind: 'slow-network',
     title: 'Slow network path',
     condition:
       'Half of the active connections between a slow service and a peer lose packets, or have a round trip of 100 ms (600 ms outside the cluster).',
-    ...TRAITS,
+    ...SLOWDOWN_FLAGS,
     isNetworkFault: true,
     onlyDelays: true,
     detect: slowPaths,
@@ -274,7 +295,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
     title: 'One client holds most connections',
     condition:
       'One client has at least six connections to a slow or failing server, more than half of all, and three times its usual number if that is known.',
-    ...TRAITS,
+    ...SLOWDOWN_FLAGS,
     isInferred: true,
     detect: (cluster) =>
       mainClients(cluster)

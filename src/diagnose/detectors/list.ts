@@ -60,7 +60,7 @@ export const DETECTORS: readonly Detector[] = [
 
 const BY_KIND = new Map(DETECTORS.map((detector) => [detector.kind, detector]));
 
-/** Returns a finding's detector. Callers should branch on its flags (`Traits`), and never on the finding's kind. */
+/** Returns a finding's detector. Callers should branch on its `DetectorFlags`, and never on the finding's kind. */
 export const detectorOf = ({ kind }: Pick<Finding, 'kind'>): Omit<Detector, keyof Description | 'detect'> =>
   BY_KIND.get(kind) ?? {};
 

@@ -18,9 +18,9 @@ import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** The values that the texts about one fault can mention. */
-type Scope = {
+type TextValues = {
   /** The nodes: "node02", "all 3 nodes". */
-  readonly where: string;
+  readonly nodesText: string;
   /** The name and the title of the service, if only one cannot be checked. */
   readonly service: Pick<Service, 'name' | 'title'> | undefined;
   /** "3 instances are not checked." */
@@ -38,103 +38,111 @@ type Scope = {
   readonly isSshdSilent: boolean;
 };
 
-const useSsh = ({ where, canUseSsh }: Scope) =>
+const useSshAdvice = ({ nodesText, canUseSsh }: TextValues) =>
   canUseSsh && {
-    advice: `set "via: ssh" for ${where}`,
+    advice: `set "via: ssh" for ${nodesText}`,
     adviceReason: 'ssh reaches them, and can forward the checks',
   };
 
-const correctPort = ({ service, where }: Scope) => ({
-  advice: `correct the port of ${service?.name ?? where}: "ports"`,
+const correctPortAdvice = ({ service, nodesText }: TextValues) => ({
+  advice: `correct the port of ${service?.name ?? nodesText}: "ports"`,
   adviceReason: 'ss -ltnp on a node shows its ports',
 });
 
 /** The texts for each kind of fault. `slow` needs none, because it leaves the instances healthy. */
-const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (scope: Scope) => Partial<Detection>>> = {
-  name: (scope) => {
-    const { hosts, where, unchecked } = scope;
-    const why = hosts.length === 1 ? `${hosts[0]} does not resolve here` : 'their names do not resolve here';
+const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (values: TextValues) => Partial<Detection>>> = {
+  name: (values) => {
+    const { hosts, nodesText, unchecked } = values;
+    const problemText =
+      hosts.length === 1 ? `${hosts[0]} does not resolve here` : 'their names do not resolve here';
     return {
-      why,
-      summary: `${hosts.length === 1 ? why : `The names of ${where} do not resolve here`}: ${unchecked}`,
-      advice: `correct the address of ${where}, or its name in DNS`,
+      why: problemText,
+      summary: `${hosts.length === 1 ? problemText : `The names of ${nodesText} do not resolve here`}: ${unchecked}`,
+      advice: `correct the address of ${nodesText}, or its name in DNS`,
       adviceReason: `getent hosts ${hosts[0]}`,
-      ...useSsh(scope),
+      ...useSshAdvice(values),
     };
   },
-  route: (scope) => ({
+  route: (values) => ({
     why: 'no route from this host',
-    summary: `This host has no route to ${scope.where}: ${scope.unchecked}`,
-    advice: `check the route to ${scope.where}`,
-    adviceReason: `ip route get ${scope.hosts[0]}`,
-    ...useSsh(scope),
+    summary: `This host has no route to ${values.nodesText}: ${values.unchecked}`,
+    advice: `check the route to ${values.nodesText}`,
+    adviceReason: `ip route get ${values.hosts[0]}`,
+    ...useSshAdvice(values),
   }),
-  ssh: ({ where, unchecked, failure, detail, isSshdSilent }) => ({
+  ssh: ({ nodesText, unchecked, failure, detail, isSshdSilent }) => ({
     why: failure,
-    summary: `ssh does not forward the checks to ${where}: ${unchecked}`,
-    advice: `allow ssh to forward the checks to ${where}`,
+    summary: `ssh does not forward the checks to ${nodesText}: ${unchecked}`,
+    advice: `allow ssh to forward the checks to ${nodesText}`,
     adviceReason: detail,
     ...(isSshdSilent && {
       what: 'sshd',
       why: 'no answer: it hangs, or its port is filtered',
-      advice: `check sshd and the firewall of ${where}`,
+      advice: `check sshd and the firewall of ${nodesText}`,
     }),
   }),
-  silence: ({ where, canUseSsh }) => ({
+  silence: ({ nodesText, canUseSsh }) => ({
     why: SLOW_LINK,
-    summary: `ssh to ${where} works, but no health check gets an answer.`,
-    advice: `measure the link to ${where}: ping, mtr`,
+    summary: `ssh to ${nodesText} works, but no health check gets an answer.`,
+    advice: `measure the link to ${nodesText}: ping, mtr`,
     adviceReason: canUseSsh ? 'if only ssh gets through: "via: ssh"' : 'every check starts on this host',
   }),
-  port: (scope) => ({
-    why: `${scope.failure}${scope.onPorts}: wrong port?`,
-    summary: scope.service
-      ? `${scope.service.title} cannot be checked: ${scope.failure}${scope.onPorts}, ${scope.where}.`
-      : `Every port on ${scope.where} refuses, but systemd reports active units.`,
-    ...correctPort(scope),
+  port: (values) => ({
+    why: `${values.failure}${values.onPorts}: wrong port?`,
+    summary: values.service
+      ? `${values.service.title} cannot be checked: ${values.failure}${values.onPorts}, ${values.nodesText}.`
+      : `Every port on ${values.nodesText} refuses, but systemd reports active units.`,
+    ...correctPortAdvice(values),
   }),
-  'no-tls': (scope) => ({
-    why: `no TLS${scope.onPorts}: wrong port?`,
-    summary: scope.service
-      ? `${scope.service.title} cannot be checked: its port answers without TLS on ${scope.where}.`
-      : `No endpoint on ${scope.where} answers with TLS: nothing can be checked.`,
-    ...correctPort(scope),
+  'no-tls': (values) => ({
+    why: `no TLS${values.onPorts}: wrong port?`,
+    summary: values.service
+      ? `${values.service.title} cannot be checked: its port answers without TLS on ${values.nodesText}.`
+      : `No endpoint on ${values.nodesText} answers with TLS: nothing can be checked.`,
+    ...correctPortAdvice(values),
   }),
-  authority: ({ service, where, detail }) => ({
+  authority: ({ service, nodesText, detail }) => ({
     why: 'no certificate is trusted: see tls',
-    summary: `No certificate is trusted between this host and ${service?.title ?? where}.`,
+    summary: `No certificate is trusted between this host and ${service?.title ?? nodesText}.`,
     advice: 'correct tls.ca, or tls.cert and tls.key',
     adviceReason: detail,
   }),
-  'server-name': ({ service, where, detail }) => ({
+  'server-name': ({ service, nodesText, detail }) => ({
     why: 'the certificates do not name tls.serverName',
-    summary: `The certificates of ${service?.title ?? where} carry other names than expected.`,
+    summary: `The certificates of ${service?.title ?? nodesText} carry other names than expected.`,
     advice: 'set tls.serverName to what the certificates name',
     adviceReason: detail,
   }),
-  handshake: ({ where, failure, detail }) => ({
+  handshake: ({ nodesText, failure, detail }) => ({
     why: failure,
-    summary: `No endpoint on ${where} completes TLS with this host.`,
+    summary: `No endpoint on ${nodesText} completes TLS with this host.`,
     advice: 'set tls.cert and tls.key, if the nodes need them',
     adviceReason: detail,
   }),
 };
 
-const scopeOf = (instances: readonly InstanceState[], cluster: ClusterHealth): Scope => {
+const MAX_NAMED_PORTS = 3;
+
+const onPortsText = (ports: readonly number[]): string => {
+  if (ports.length > MAX_NAMED_PORTS) return '';
+  return ` on ${ports.length === 1 ? 'port' : 'ports'} ${ports.join(', ')}`;
+};
+
+const textValuesOf = (instances: readonly InstanceState[], cluster: ClusterHealth): TextValues => {
   const { topology, facts } = cluster;
   const nodes = [...new Set(instances.map(({ node }) => node))];
   const checks = instances.flatMap((instance) => failingChecks(instance, cluster));
   const ports = [...new Set(checks.map(({ target }) => target.port))];
-  const [reason, last] = [instances[0]?.reason, checks[0]?.last];
+  const [reason, lastResult] = [instances[0]?.reason, checks[0]?.last];
   return {
-    where: onNodes(nodes, cluster.nodes.size),
+    nodesText: onNodes(nodes, cluster.nodes.size),
     service: serviceByName(topology, unanimous(instances.map(({ service }) => service)) ?? ''),
     unchecked: `${instances.length} ${instances.length === 1 ? 'instance is' : 'instances are'} not checked.`,
     hosts: [...new Set(checks.map(({ target }) => target.host))],
-    onPorts: ports.length > 3 ? '' : ` on port${ports.length === 1 ? '' : 's'} ${ports.join(', ')}`,
+    onPorts: onPortsText(ports),
     failure: reasonText(reason?.kind === 'this-end' ? reason.because : undefined),
-    detail: last?.ok === false ? last.failure.detail : '',
-    canUseSsh: nodes.every((node) => isLinkUp(cluster, node)) && last?.fromNode === undefined,
+    detail: lastResult?.ok === false ? lastResult.failure.detail : '',
+    canUseSsh: nodes.every((node) => isLinkUp(cluster, node)) && lastResult?.fromNode === undefined,
     isSshdSilent: nodes
       .map((node) => sshFailureOf(facts.links.get(node)))
       .every((failure) => failure?.kind === 'timeout' && !failure.atJump),
@@ -142,14 +150,16 @@ const scopeOf = (instances: readonly InstanceState[], cluster: ClusterHealth): S
 };
 
 /** Describes the impact. Healthy services that require the unchecked one suggest that it works, too. */
-const impactOf = (service: Scope['service'], { topology, services }: ClusterHealth): string => {
-  const healthy = dependentsOf(topology, service?.name ?? '').filter(
+const impactOf = (service: TextValues['service'], { topology, services }: ClusterHealth): string => {
+  const healthyDependents = dependentsOf(topology, service?.name ?? '').filter(
     (dependent) => isHard(dependent) && services.get(dependent.service)?.verdict === 'ok',
   );
-  const titles = [...new Set(healthy.map((dependent) => serviceTitle(topology, dependent.service)))];
+  const titles = [
+    ...new Set(healthyDependents.map((dependent) => serviceTitle(topology, dependent.service))),
+  ];
   if (titles.length === 0) return OTHERS_MAY_SEE;
-  const which = titles.length === 1 ? 'which needs it, is' : 'which need it, are';
-  return `${sentenceList(titles)}, ${which} healthy: no known outage.`;
+  const relativeClause = titles.length === 1 ? 'which needs it, is' : 'which need it, are';
+  return `${sentenceList(titles)}, ${relativeClause} healthy: no known outage.`;
 };
 
 /** Reports one cause for each kind of local fault, however many services it hides. */
@@ -160,23 +170,25 @@ export const localFault: Detector = {
   isInferred: true,
   detect: (cluster) => {
     // A node that answers no check at all is a cause of its own.
-    const unknown = [...cluster.instances.values()].filter(
+    const uncheckedInstances = [...cluster.instances.values()].filter(
       (instance) => instance.verdict === 'unknown' && !isOverdue(cluster, instance),
     );
-    return [...Map.groupBy(unknown, ({ reason }) => ourSideFaultOf(reason))].flatMap(([fault, covers]) => {
-      if (fault === undefined || fault === 'slow') return [];
-      const scope = scopeOf(covers, cluster);
-      const nodes = [...new Set(covers.map(({ node }) => node))];
-      return {
-        subjects: scope.service ? covers.map(instanceSubject) : nodes.map(nodeSubject),
-        services: covers.map(({ service }) => service),
-        covers,
-        variant: fault,
-        verdict: 'unknown',
-        priority: 'unchecked',
-        impact: impactOf(scope.service, cluster),
-        ...TEXTS[fault](scope),
-      };
-    });
+    return [...Map.groupBy(uncheckedInstances, ({ reason }) => ourSideFaultOf(reason))].flatMap(
+      ([fault, covers]) => {
+        if (fault === undefined || fault === 'slow') return [];
+        const values = textValuesOf(covers, cluster);
+        const nodes = [...new Set(covers.map(({ node }) => node))];
+        return {
+          subjects: values.service ? covers.map(instanceSubject) : nodes.map(nodeSubject),
+          services: covers.map(({ service }) => service),
+          covers,
+          variant: fault,
+          verdict: 'unknown',
+          priority: 'unchecked',
+          impact: impactOf(values.service, cluster),
+          ...TEXTS[fault](values),
+        };
+      },
+    );
   },
 };

@@ -32,6 +32,12 @@ const hasOtherFault = (cluster: ClusterHealth): boolean =>
     .filter((one) => isUnhealthy(one) && !isSystemOrJob(serviceByName(cluster.topology, one.service)))
     .some(({ node }) => activeMaintenance(cluster).every(({ target }) => target.node !== node));
 
+/** The role of new errors that are more than an anomaly; undefined otherwise. */
+const escalatedRole = (isConfirmed: boolean, cluster: ClusterHealth): Detection['role'] => {
+  if (hasOtherFault(cluster)) return 'warning';
+  return isConfirmed ? 'symptom' : undefined;
+};
+
 /** Reports one finding for each service whose healthy instances log new errors, the most likely cause first. */
 export const logErrors: Detector = {
   kind: LOG_ERRORS,
@@ -53,8 +59,8 @@ export const logErrors: Detector = {
       const title = serviceTitle(cluster.topology, service);
       const usualLinesStopped = serviceErrors.some((error) => error.hasReplacedUsual);
       const isConfirmed = usualLinesStopped || serviceErrors.some(({ instance }) => instance?.unit?.crashes);
-      const role = hasOtherFault(cluster) ? 'warning' : isConfirmed ? 'symptom' : undefined;
-      const signal = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
+      const role = escalatedRole(isConfirmed, cluster);
+      const confirmationText = usualLinesStopped ? ', and its usual lines have stopped' : ', and has crashed';
       return {
         ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
         subjects: firstPerNode.map(errorSubject),
@@ -63,7 +69,7 @@ export const logErrors: Detector = {
         reason: { kind: 'warning', text: 'new errors in its log', label: 'errors', isFailing: isConfirmed },
         summary: ({ place }) =>
           byService.size === 1 || isConfirmed
-            ? `${title} logs new errors on ${place}${isConfirmed ? signal : ''}.`
+            ? `${title} logs new errors on ${place}${isConfirmed ? confirmationText : ''}.`
             : `${title} and ${plural(byService.size - 1, 'other service')} log new errors.`,
         isUnexplained: true,
         sinceMs,

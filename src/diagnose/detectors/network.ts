@@ -20,7 +20,7 @@ type FailingFlow = {
 };
 
 /** A network partition: failing flows that have one explanation. */
-type Cut = {
+type Partition = {
   /** The node at one end of the flows. */
   readonly node: NodeName;
   readonly flows: readonly FailingFlow[];
@@ -53,51 +53,55 @@ const isOneService = (flows: readonly FailingFlow[]): boolean =>
   new Set(flows.map(({ to }) => to.service)).size === 1 && !flows.some(({ isWholeNode }) => isWholeNode);
 
 /** One member of a group cannot reach several others, which do reach each other. */
-const isLoneMember = (node: NodeName, flows: readonly FailingFlow[], cluster: ClusterHealth): boolean =>
+const isIsolatedMember = (node: NodeName, flows: readonly FailingFlow[], cluster: ClusterHealth): boolean =>
   new Set(flows.map(({ to }) => to.node)).size > 1 &&
   flows.every(({ from, to: { service } }) => from === node && instanceAt(cluster, { service, node }));
 
 /** Groups the flows greedily by the node that occurs in most of them. In a tie, the destination is blamed. */
-const cutsAmong = (flows: readonly FailingFlow[], cluster: ClusterHealth): readonly Cut[] => {
+const partitionsAmong = (flows: readonly FailingFlow[], cluster: ClusterHealth): readonly Partition[] => {
   const ends = [...flows.map(({ to }) => to.node), ...flows.map(({ from }) => from)];
   const [commonest] = [...Map.groupBy(ends, (node) => node)].toSorted(([, a], [, b]) => b.length - a.length);
   if (commonest === undefined) return [];
   const [node] = commonest;
-  const own = flows.filter((flow) => endsOf(flow).includes(node));
-  const rest = flows.filter((flow) => !own.includes(flow));
-  if (rest.length > 0 && isOneService(flows)) return [{ node, flows, isSingleService: true }];
-  const isBothWays = own.some(({ from }) => from === node) && own.some(({ to }) => to.node === node);
+  const nodeFlows = flows.filter((flow) => endsOf(flow).includes(node));
+  const remainingFlows = flows.filter((flow) => !nodeFlows.includes(flow));
+  if (remainingFlows.length > 0 && isOneService(flows)) return [{ node, flows, isSingleService: true }];
+  const isBothWays =
+    nodeFlows.some(({ from }) => from === node) && nodeFlows.some(({ to }) => to.node === node);
   return [
     {
       node,
-      flows: own,
-      isSingleService: isOneService(own) && !isBothWays && !isLoneMember(node, own, cluster),
+      flows: nodeFlows,
+      isSingleService: isOneService(nodeFlows) && !isBothWays && !isIsolatedMember(node, nodeFlows, cluster),
     },
-    ...cutsAmong(rest, cluster),
+    ...partitionsAmong(remainingFlows, cluster),
   ];
 };
 
-const distinct = (nodes: readonly NodeName[]): readonly NodeName[] => [...new Set(nodes)].toSorted();
+const sortedDistinct = (nodes: readonly NodeName[]): readonly NodeName[] => [...new Set(nodes)].toSorted();
 
-const checkFirewall = (blamed: readonly NodeName[], others: readonly NodeName[]): string =>
-  others.some((node) => blamed.includes(node))
-    ? `check firewall and routes among ${listNodes(distinct([...blamed, ...others]))}`
-    : `check firewall and routes between ${listNodes(blamed)} and ${listNodes(others)}`;
+const firewallAdvice = (blamedNodes: readonly NodeName[], otherNodes: readonly NodeName[]): string =>
+  otherNodes.some((node) => blamedNodes.includes(node))
+    ? `check firewall and routes among ${listNodes(sortedDistinct([...blamedNodes, ...otherNodes]))}`
+    : `check firewall and routes between ${listNodes(blamedNodes)} and ${listNodes(otherNodes)}`;
 
-const describeCut = ({ node, flows, isSingleService }: Cut, cluster: ClusterHealth): Detection => {
+const describePartition = (
+  { node, flows, isSingleService }: Partition,
+  cluster: ClusterHealth,
+): Detection => {
   const covers = [...new Set(flows.map(({ to }) => to))];
-  const callers = distinct(flows.map(({ from }) => from));
+  const callers = sortedDistinct(flows.map(({ from }) => from));
   if (!isSingleService) {
-    const others = distinct(flows.flatMap(endsOf)).filter((end) => end !== node);
+    const otherNodes = sortedDistinct(flows.flatMap(endsOf)).filter((end) => end !== node);
     return {
       subjects: [nodeSubject(node)],
       covers,
       disconnects: [node, ...callers],
       sinceMs: Math.min(...covers.map(({ sinceMs }) => sinceMs)),
       priority: 'node-lost',
-      why: `no connections between it and ${listNodes(others)}`,
-      summary: `${node} is cut off from ${listNodes(others)}.`,
-      advice: checkFirewall([node], others),
+      why: `no connections between it and ${listNodes(otherNodes)}`,
+      summary: `${node} is cut off from ${listNodes(otherNodes)}.`,
+      advice: firewallAdvice([node], otherNodes),
     };
   }
   const port = flows[0]?.port ?? 0;
@@ -106,7 +110,7 @@ const describeCut = ({ node, flows, isSingleService }: Cut, cluster: ClusterHeal
     subjects: covers.map(instanceSubject),
     covers,
     disconnects: callers,
-    advice: checkFirewall(distinct(covers.map((instance) => instance.node)), callers),
+    advice: firewallAdvice(sortedDistinct(covers.map((instance) => instance.node)), callers),
     ...(isFiltered
       ? { why: filteredText(port), obstacle: filteredText(port) }
       : { reason: { kind: 'unheard', from: callers, port } }),
@@ -136,10 +140,10 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
     isNetworkFault: true,
     isInferred: true,
     detect: (cluster) =>
-      cutsAmong(
+      partitionsAmong(
         suspectInstances(cluster).flatMap((instance) => failingFlowsOf(instance, cluster)),
         cluster,
-      ).map((cut) => describeCut(cut, cluster)),
+      ).map((partition) => describePartition(partition, cluster)),
     // A hung server with a full accept queue looks like a firewall until its node's diagnostics arrive.
     steps: (cause, cluster) =>
       tryRestart(

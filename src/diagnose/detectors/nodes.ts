@@ -4,7 +4,7 @@
  */
 
 import { kindOf } from '../../model/checks/kinds.ts';
-import type { CheckFacts, Cluster, ClusterHealth, NodeState } from '../../model/cluster.ts';
+import type { CheckFacts, Cluster, ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { nodeSubject } from '../../model/finding.ts';
 import type { ScarceResource } from '../../model/host.ts';
@@ -26,17 +26,15 @@ const blameNodes = (nodes: readonly NodeState[], cluster: ClusterHealth) => ({
   covers: nodes.flatMap(({ name }) => instancesOn(cluster, name)),
 });
 
-const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
+const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && !power);
   if (nodes.length === 0) return [];
-  const blamed = blameNodes(nodes, cluster);
-  const instanceCount = blamed.covers.length;
-  const common: Detection = {
-    ...blamed,
+  const blame = blameNodes(nodes, cluster);
+  const instanceCount = blame.covers.length;
+  const baseDetection: Detection = {
+    ...blame,
     priority: 'node-lost',
-    why: blamed.covers.some(({ checks }) => checks.length > 0)
-      ? 'no answer to any check'
-      : 'no answer to ssh',
+    why: blame.covers.some(({ checks }) => checks.length > 0) ? 'no answer to any check' : 'no answer to ssh',
     advice: ({ nodes: names }) => `check power and network of ${names}`,
   };
   if (nodes.length === cluster.nodes.size) {
@@ -44,18 +42,20 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
       nodes.length === 1
         ? `${nodes[0]?.name} is unreachable, and it is the only node.`
         : `All ${nodes.length} nodes are unreachable.`;
-    return [{ ...common, priority: 'no-contact', summary, impact: OTHERS_MAY_SEE, overridesMatrix: true }];
+    return [
+      { ...baseDetection, priority: 'no-contact', summary, impact: OTHERS_MAY_SEE, overridesMatrix: true },
+    ];
   }
   const quorum = tightestQuorum(cluster);
-  const affected = instanceCount === 0 ? '' : `, which affects ${plural(instanceCount, 'instance')}`;
-  const holds = quorum === undefined ? '' : ` Quorum holds, ${quorum.votes} of ${quorum.expected}.`;
+  const affectedText = instanceCount === 0 ? '' : `, which affects ${plural(instanceCount, 'instance')}`;
+  const quorumText = quorum === undefined ? '' : ` Quorum holds, ${quorum.votes} of ${quorum.expected}.`;
   // The node was lost before its services could be discovered, and it may have been the only one to run some.
   const isUndiscovered = instanceCount === 0 && cluster.topology.isFound;
   return [
     {
-      ...common,
+      ...baseDetection,
       summary: ({ subject }) =>
-        `${subject} ${nodes.length === 1 ? 'is' : 'are'} unreachable${affected}.${holds}`,
+        `${subject} ${nodes.length === 1 ? 'is' : 'are'} unreachable${affectedText}.${quorumText}`,
       ...(isUndiscovered && {
         impact: 'The services there and the impact on users are not known.',
         overridesMatrix: true,
@@ -65,23 +65,23 @@ const unreachable = (cluster: ClusterHealth): readonly Detection[] => {
 };
 
 /** This cause has no step: the node comes back by itself, or turns out to be unreachable. */
-const booting = (cluster: ClusterHealth): readonly Detection[] => {
+const bootingNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && power);
   if (nodes.length === 0) return [];
-  const isAll = nodes.length === cluster.nodes.size;
-  const stopping = nodes.filter(({ power }) => power === 'stopping').length;
+  const isWholeCluster = nodes.length === cluster.nodes.size;
+  const stoppingCount = nodes.filter(({ power }) => power === 'stopping').length;
   const predicate =
-    stopping === nodes.length
-      ? `${stopping === 1 ? 'shuts' : 'shut'} down`
+    stoppingCount === nodes.length
+      ? `${stoppingCount === 1 ? 'shuts' : 'shut'} down`
       : 'may be booting: no data from systemd yet';
   return [
     {
       ...blameNodes(nodes, cluster),
-      verdict: stopping > 0 ? 'degraded' : 'starting',
-      priority: isAll ? 'no-contact' : 'node-lost',
+      verdict: stoppingCount > 0 ? 'degraded' : 'starting',
+      priority: isWholeCluster ? 'no-contact' : 'node-lost',
       why: 'refuses all connections, no systemd data yet',
       summary: ({ subject }) => `${subject} ${predicate}.`,
-      overridesMatrix: isAll,
+      overridesMatrix: isWholeCluster,
     },
   ];
 };
@@ -91,9 +91,13 @@ const commonShortage = (
   nodes: readonly NodeState[],
   { facts, atMs }: ClusterHealth,
 ): ScarceResource | undefined => {
-  const withMemory = nodes.filter(({ hostFaults }) => hostFaults.every(({ kind }) => kind !== 'memory'));
-  if (withMemory.length === 0) return 'memory';
-  return withMemory.every(({ name }) => isOverloaded(facts.hosts.get(name), atMs)) ? 'cpu' : undefined;
+  const nodesWithEnoughMemory = nodes.filter(({ hostFaults }) =>
+    hostFaults.every(({ kind }) => kind !== 'memory'),
+  );
+  if (nodesWithEnoughMemory.length === 0) return 'memory';
+  return nodesWithEnoughMemory.every(({ name }) => isOverloaded(facts.hosts.get(name), atMs))
+    ? 'cpu'
+    : undefined;
 };
 
 const SHORTAGE_TEXTS: Readonly<Record<ScarceResource, Partial<Detection>>> = {
@@ -116,33 +120,48 @@ const failingChecksOn = (nodes: readonly NodeName[], { facts }: ClusterHealth): 
 /** The ports of these checks as a firewall rule names them: "tcp 2379, 8080, udp 5353". */
 const portsText = (checks: readonly CheckFacts[]): string =>
   [...Map.groupBy(checks, ({ target }) => kindOf(target.spec).protocol)]
-    .map(([protocol, same]) => {
-      const ports = [...new Set(same.map(({ target }) => target.port))].toSorted((a, b) => a - b);
+    .map(([protocol, group]) => {
+      const ports = [...new Set(group.map(({ target }) => target.port))].toSorted((a, b) => a - b);
       return `${protocol} ${ports.join(', ')}`;
     })
     .toSorted()
     .join(', ');
 
+/** Describes the checks of these nodes that time out: their number, their timeout, and what else was observed. */
+const timeoutTexts = (
+  nodes: readonly NodeState[],
+  instances: readonly InstanceState[],
+  cluster: ClusterHealth,
+) => {
+  const nodeNames = nodes.map(({ name }) => name);
+  const failingChecks = failingChecksOn(nodeNames, cluster);
+  const overdueCount = nodes.reduce((sum, { overdue }) => sum + (overdue?.checks ?? 0), 0);
+  const checkCount = plural(overdueCount, 'check');
+  const instanceChecks = instances.flatMap(({ checks }) => checks);
+  const timeout = formatLatency(leastTimeoutMs(instanceChecks, cluster.facts, cluster.options));
+  // A node's kernel accepts a connection even if the service does not answer.
+  const connectedCount = failingChecks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
+  const evidence = [
+    `ssh answers, and systemd reports ${plural(instances.length, 'unit')} active`,
+    `${checkCount} without an answer within ${timeout}, on ${portsText(failingChecks)}; ${connectedCount || 'not one'} got a connection`,
+  ];
+  return { checkCount, timeout, evidence };
+};
+
 /** ssh works and systemd reports the units as active, so the network path or the node as a whole is at fault. */
-const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
+const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ overdue }) => overdue !== undefined);
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
   const covers = names.flatMap((name) => instancesOn(cluster, name)).filter((one) => isOverdue(cluster, one));
-  const checks = failingChecksOn(names, cluster);
-  const overdueChecks = nodes.reduce((sum, { overdue }) => sum + (overdue?.checks ?? 0), 0);
-  const count = plural(overdueChecks, 'check');
-  const coveredChecks = covers.flatMap((one) => one.checks);
-  const timeout = formatLatency(leastTimeoutMs(coveredChecks, cluster.facts, cluster.options));
-  // A node's kernel accepts a connection even if the service does not answer.
-  const connected = checks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
+  const { checkCount, timeout, evidence } = timeoutTexts(nodes, covers, cluster);
   const shortage = commonShortage(nodes, cluster);
   // If every node is affected, the likely fault is on this host, which all checks have in common.
   const isEverywhere =
     nodes.length > 1 &&
     [...cluster.instances.values()].every((one) => !one.checks[0] || names.includes(one.node));
   const isFaultOfThisHost = isEverywhere && shortage === undefined;
-  const [answer, its] = nodes.length === 1 ? ['answers', 'its'] : ['answer', 'their'];
+  const [verb, pronoun] = nodes.length === 1 ? ['answers', 'its'] : ['answer', 'their'];
   return [
     {
       subjects: names.map(nodeSubject),
@@ -152,11 +171,8 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
       why: 'slow link, filtered ports, or the node hangs',
       summary: isEverywhere
         ? `All ${nodes.length} nodes answer ssh, but no health check answers in time.`
-        : ({ subject }) => `${subject} ${answer} ssh, but none of ${its} ${count} within ${timeout}.`,
-      evidence: [
-        `ssh answers, and systemd reports ${plural(covers.length, 'unit')} active`,
-        `${count} without an answer within ${timeout}, on ${portsText(checks)}; ${connected || 'not one'} got a connection`,
-      ],
+        : ({ subject }) => `${subject} ${verb} ssh, but none of ${pronoun} ${checkCount} within ${timeout}.`,
+      evidence,
       advice: ({ place }) => `measure the link to ${place}: ping, mtr`,
       adviceReason: 'check its load and disks, too: a node that hangs looks the same',
       ...(shortage && SHORTAGE_TEXTS[shortage]),
@@ -172,9 +188,9 @@ const unanswered = (cluster: ClusterHealth): readonly Detection[] => {
   ];
 };
 
-const unansweredSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
-  const where = onNodes(cause.nodes, cluster.nodes.size);
-  const firewall = manualStep(cause, cluster, `check the firewall in front of ${where}`, []);
+const timeoutSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
+  const nodesText = onNodes(cause.nodes, cluster.nodes.size);
+  const firewall = manualStep(cause, cluster, `check the firewall in front of ${nodesText}`, []);
   const timeout = manualStep(cause, cluster, 'raise poll.timeout, if the link is always slow', []);
   return [
     {
@@ -193,7 +209,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     condition: 'Neither the checks nor ssh get any response from a node.',
     hidesInstances: true,
     notifyAfterMs: 5000,
-    detect: unreachable,
+    detect: unreachableNodes,
   },
   {
     kind: 'booting',
@@ -201,7 +217,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     condition: 'A node refuses all connections, including ssh.',
     isStarting: true,
     isInferred: true,
-    detect: booting,
+    detect: bootingNodes,
   },
   {
     kind: 'path',
@@ -209,7 +225,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     condition: 'A node answers ssh and its units are active, but all its checks time out.',
     isNetworkFault: true,
     isInferred: true,
-    detect: unanswered,
-    steps: unansweredSteps,
+    detect: timedOutNodes,
+    steps: timeoutSteps,
   },
 ];

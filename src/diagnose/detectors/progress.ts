@@ -20,27 +20,27 @@ import type { Detection, Detector } from './detector.ts';
 import { singleDetector } from './detector.ts';
 
 /** Some service that runs on a node has this verdict. */
-const hasServiceIn = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
-  [...services.values()].some(({ verdict, instances }) => verdict === wanted && instances.length > 0);
+const hasServiceIn = ({ services }: ClusterHealth, wantedVerdict: Verdict): boolean =>
+  [...services.values()].some(({ verdict, instances }) => verdict === wantedVerdict && instances.length > 0);
 
-const instancesIn = ({ instances }: ClusterHealth, wanted: Verdict): readonly InstanceState[] =>
-  [...instances.values()].filter(({ verdict }) => verdict === wanted);
+const instancesIn = ({ instances }: ClusterHealth, wantedVerdict: Verdict): readonly InstanceState[] =>
+  [...instances.values()].filter(({ verdict }) => verdict === wantedVerdict);
 
 /** Returns the starting instance for which the most other instances on its node are waiting. */
 const mostAwaited = (
   cluster: ClusterHealth,
-  starting: readonly InstanceState[],
+  startingInstances: readonly InstanceState[],
 ): InstanceState | undefined => {
-  const names = new Set(starting.map(({ service }) => service));
-  const followers = new Map([...names].map((name) => [name, [...startedAfter(cluster.topology, name)]]));
-  const waitingFor = ({ service, node }: InstanceState): number =>
-    (followers.get(service) ?? [])
+  const names = new Set(startingInstances.map(({ service }) => service));
+  const laterServices = new Map([...names].map((name) => [name, [...startedAfter(cluster.topology, name)]]));
+  const countWaitingFor = ({ service, node }: InstanceState): number =>
+    (laterServices.get(service) ?? [])
       .map((name) => instanceAt(cluster, { service: name, node }))
       .filter((other) => other?.verdict !== 'ok' && isInactive(other?.unit)).length;
   // An inactive unit is itself waiting for its turn.
-  const begun = starting.filter(({ unit }) => !isInactive(unit));
-  return (begun.length > 0 ? begun : starting)
-    .map((instance) => ({ instance, waiting: waitingFor(instance) }))
+  const activeInstances = startingInstances.filter(({ unit }) => !isInactive(unit));
+  return (activeInstances.length > 0 ? activeInstances : startingInstances)
+    .map((instance) => ({ instance, waiting: countWaitingFor(instance) }))
     .toSorted((a, b) => b.waiting - a.waiting)[0]?.instance;
 };
 
@@ -62,61 +62,66 @@ const formingText = ({ topology, services }: ClusterHealth): string | undefined 
 /** Describes what is starting: one service, several services on one node, or the whole cluster. */
 const startingText = (
   cluster: ClusterHealth,
-  starting: readonly InstanceState[],
-  first?: InstanceState,
+  startingInstances: readonly InstanceState[],
+  mainInstance?: InstanceState,
 ): string => {
   const { topology, nodes, instances, counts } = cluster;
-  const whole = `${nodes.size === 1 ? 'The host' : 'Cluster'} is starting`;
-  if (first === undefined) return whole;
-  const title = serviceTitle(topology, first.service);
-  const affected = new Set(
+  const clusterText = `${nodes.size === 1 ? 'The host' : 'Cluster'} is starting`;
+  if (mainInstance === undefined) return clusterText;
+  const title = serviceTitle(topology, mainInstance.service);
+  const affectedNodes = new Set(
     [...instances.values()].flatMap(({ verdict, node }) => (verdict === 'ok' ? [] : node)),
   );
-  const isOneNode = affected.size === 1 && nodes.size > 1;
-  if (
-    first.verdict === 'late' ||
-    (starting.length === 1 && (isOneNode || counts.ok === instances.size - 1))
-  ) {
-    const places = starting.flatMap(({ service, node }) => (service === first.service ? node : []));
-    return `${title} is ${first.verdict} on ${onNodes(places, instancesOf(cluster, first.service).length)}`;
+  const isOneNode = affectedNodes.size === 1 && nodes.size > 1;
+  const isSingleStart = startingInstances.length === 1 && (isOneNode || counts.ok === instances.size - 1);
+  if (mainInstance.verdict === 'late' || isSingleStart) {
+    const startingNodes = startingInstances.flatMap(({ service, node }) =>
+      service === mainInstance.service ? node : [],
+    );
+    return `${title} is ${mainInstance.verdict} on ${onNodes(startingNodes, instancesOf(cluster, mainInstance.service).length)}`;
   }
-  return isOneNode ? `${title} and ${starting.length - 1} more are starting on ${first.node}` : whole;
+  return isOneNode
+    ? `${title} and ${startingInstances.length - 1} more are starting on ${mainInstance.node}`
+    : clusterText;
 };
 
 const startingUp = (cluster: ClusterHealth): Partial<Detection> | undefined => {
   const verdict = (['late', 'starting'] as const).find((one) => hasServiceIn(cluster, one));
   if (verdict === undefined) return undefined;
-  const starting = instancesIn(cluster, verdict);
-  const first = mostAwaited(cluster, starting);
+  const startingInstances = instancesIn(cluster, verdict);
+  const mainInstance = mostAwaited(cluster, startingInstances);
   return {
-    subjects: starting.map(instanceSubject),
+    subjects: startingInstances.map(instanceSubject),
     verdict,
     priority: 'starting',
-    summary: `${startingText(cluster, starting, first)}: ${cluster.counts.ok} of ${cluster.instances.size} instances ready.`,
+    summary: `${startingText(cluster, startingInstances, mainInstance)}: ${cluster.counts.ok} of ${cluster.instances.size} instances ready.`,
     impact: formingText(cluster),
     overridesMatrix: true,
-    detail: first && `${first.service} on ${first.node} · ${reasonText(first.reason)}`,
+    detail:
+      mainInstance && `${mainInstance.service} on ${mainInstance.node} · ${reasonText(mainInstance.reason)}`,
   };
 };
 
 /** Says why the state of some instances or nodes is not known. */
-const missingDataText = (cluster: ClusterHealth, unread: readonly NodeName[]): string => {
+const missingDataText = (cluster: ClusterHealth, unreadNodes: readonly NodeName[]): string => {
   const { nodes, counts, dataAgeMs, oldMs } = cluster;
-  const all = [...cluster.instances.values()];
-  const stale = all.filter((instance) => instance.stale).length;
-  const silent = new Set(all.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? node : [])));
-  const checking = `Checking ${plural(nodes.size, 'node')}`;
+  const instances = [...cluster.instances.values()];
+  const staleCount = instances.filter((instance) => instance.stale).length;
+  const silentNodes = new Set(
+    instances.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? node : [])),
+  );
+  const checkingText = `Checking ${plural(nodes.size, 'node')}`;
   if (oldMs !== undefined) return `The state is not known: the answers are up to ${formatAge(oldMs)} old.`;
-  if (all.length === 0) return 'No service is assigned to any node.';
-  if (all.every(({ ageMs }) => ageMs === undefined)) return `${checking} …`;
-  if (stale === all.length)
+  if (instances.length === 0) return 'No service is assigned to any node.';
+  if (instances.every(({ ageMs }) => ageMs === undefined)) return `${checkingText} …`;
+  if (staleCount === instances.length)
     return `No data for ${formatAge(dataAgeMs ?? 0)}. This screen may be out of date.`;
-  if (stale > 0) return `No recent data from ${stale} of ${plural(all.length, 'instance')}.`;
-  if (silent.size > 0)
-    return `No answer from ${silent.size === nodes.size ? 'any node' : listNodes([...silent])}. Trying again.`;
-  if (counts.unknown === 0 && unread.length > 0)
-    return `It is not known yet what runs on ${listNodes(unread)}.`;
-  return `${checking}: ${all.length - counts.unknown} of ${all.length} instances known.`;
+  if (staleCount > 0) return `No recent data from ${staleCount} of ${plural(instances.length, 'instance')}.`;
+  if (silentNodes.size > 0)
+    return `No answer from ${silentNodes.size === nodes.size ? 'any node' : listNodes([...silentNodes])}. Trying again.`;
+  if (counts.unknown === 0 && unreadNodes.length > 0)
+    return `It is not known yet what runs on ${listNodes(unreadNodes)}.`;
+  return `${checkingText}: ${instances.length - counts.unknown} of ${instances.length} instances known.`;
 };
 
 const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => {
@@ -125,28 +130,28 @@ const missingData = (cluster: ClusterHealth): Partial<Detection> | undefined => 
     const summary = `Looking for services on ${plural(nodes.size, 'node')} …`;
     return { verdict: 'unknown', priority: 'unconfirmed', summary };
   }
-  const unread = [...nodes.values()].flatMap(({ name, reason }) =>
+  const unreadNodes = [...nodes.values()].flatMap(({ name, reason }) =>
     reason?.kind === 'node-unread' ? name : [],
   );
-  if (instances.size > 0 && unread.length === 0 && !hasServiceIn(cluster, 'unknown')) return undefined;
+  if (instances.size > 0 && unreadNodes.length === 0 && !hasServiceIn(cluster, 'unknown')) return undefined;
   return {
-    subjects: [...instancesIn(cluster, 'unknown').map(instanceSubject), ...unread.map(nodeSubject)],
+    subjects: [...instancesIn(cluster, 'unknown').map(instanceSubject), ...unreadNodes.map(nodeSubject)],
     verdict: 'unknown',
     priority: 'no-data',
-    summary: missingDataText(cluster, unread),
+    summary: missingDataText(cluster, unreadNodes),
     overridesMatrix: true,
-    detail: unread.length > 0 && topology.missing ? gapSentence(topology.missing) : undefined,
+    detail: unreadNodes.length > 0 && topology.missing ? gapSentence(topology.missing) : undefined,
   };
 };
 
 /** Detects nodes whose state is unknown because ssh fails and no check gives an answer. */
 const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefined => {
-  const unread = sshFailures([...nodes.values()].filter(({ verdict }) => verdict === 'unknown'));
+  const failures = sshFailures([...nodes.values()].filter(({ verdict }) => verdict === 'unknown'));
   // A refused login says more than a timeout, and the operator can fix it from here.
-  const { name, failure } = unread.find((one) => one.failure.kind !== 'timeout') ?? unread[0] ?? {};
+  const { name, failure } = failures.find((one) => one.failure.kind !== 'timeout') ?? failures[0] ?? {};
   if (failure === undefined) return undefined;
-  const names = unread.map((one) => one.name);
-  const what =
+  const names = failures.map((one) => one.name);
+  const opening =
     names.length === nodes.size && nodes.size > 1
       ? 'No node can be read over ssh'
       : `${onNodes(names, nodes.size)} cannot be read over ssh`;
@@ -154,7 +159,7 @@ const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefin
     subjects: names.map(nodeSubject),
     verdict: 'unknown',
     priority: 'no-ssh',
-    summary: `${what}: ${sshFailureText(failure)}.`,
+    summary: `${opening}: ${sshFailureText(failure)}.`,
     overridesMatrix: true,
     detail: `ssh to ${name} · ${failure.detail}`,
     advice: failure.remedy,
@@ -179,21 +184,22 @@ const JOURNAL_WAIT_MS = 15_000;
 /** Says what is still missing for the verdict "healthy"; undefined if nothing is. */
 const pendingText = (cluster: ClusterHealth): string | undefined => {
   const { topology, facts, atMs } = cluster;
-  const where = plural(cluster.nodes.size, 'node');
+  const nodeCount = plural(cluster.nodes.size, 'node');
   const count = watchedServices(cluster).length;
   if (topology.isAsking)
-    return `${plural(count, 'service')} on ${where}: all units run. Checking their ports …`;
-  if (count === 0) return `No service runs on ${where}, apart from the operating system.`;
-  const awaitsJournal = [...facts.links].some(([node, link]) => {
+    return `${plural(count, 'service')} on ${nodeCount}: all units run. Checking their ports …`;
+  if (count === 0) return `No service runs on ${nodeCount}, apart from the operating system.`;
+  const awaitsJournal = [...facts.links].some(([node, connection]) => {
     // Checks answer before ssh has logged in. Waiting avoids a "healthy" that the journal contradicts a moment later.
-    const isFirstLogin = link.state === 'connecting' && link.after === undefined && link.goneMs === undefined;
-    const openedMs = isFirstLogin ? link.sinceMs : facts.pushed.get(node)?.feeds.journal?.sinceMs;
+    const isFirstLogin =
+      connection.state === 'connecting' && connection.after === undefined && connection.goneMs === undefined;
+    const openedMs = isFirstLogin ? connection.sinceMs : facts.pushed.get(node)?.feeds.journal?.sinceMs;
     const hasTitles = facts.titles.has(node) || topology.services.every(({ titles }) => !titles);
     const hasBackends = facts.backends.has(node) || topology.services.every((one) => !one.logsBackends);
     const isRead = facts.logErrors.has(node) && facts.traffic.has(node) && hasTitles && hasBackends;
     return !isRead && atMs - (openedMs ?? -Infinity) < JOURNAL_WAIT_MS;
   });
-  return awaitsJournal ? `Checking ${where} …` : undefined;
+  return awaitsJournal ? `Checking ${nodeCount} …` : undefined;
 };
 
 /** The services that run on some node, without the operating system's own units. */

@@ -33,17 +33,27 @@ const ROUTINE_MS = 12 * 3_600_000;
 
 /** Adds the times and the result from the journal to a series of crashes that began before the first snapshot. */
 const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeries => {
-  const ends = lines.flatMap(({ from, text, atMs }) => {
+  const failures = lines.flatMap(({ from, text, atMs }) => {
     const result = from === 'systemd' ? /Failed with result '([a-z-]{1,20})'/u.exec(text)?.[1] : undefined;
     return result === undefined ? [] : [{ atMs, result }];
   });
-  const last = ends.at(-1);
+  const last = failures.at(-1);
   if (last === undefined || crashes.firstMs !== undefined) return crashes;
   const end = crashes.end ?? { result: last.result };
-  const run = ends.slice(ends.findLastIndex(({ atMs }, at) => atMs - (ends[at - 1]?.atMs ?? 0) > APART_MS));
+  // The present series begins after the last long pause between two failures.
+  const seriesStart = failures.findLastIndex(
+    ({ atMs }, index) => atMs - (failures[index - 1]?.atMs ?? 0) > APART_MS,
+  );
+  const seriesFailures = failures.slice(seriesStart);
   // The fetched lines may be too few to reach back to the earlier crashes.
-  if (run.length === 1 && last.atMs - (lines[0]?.atMs ?? 0) <= APART_MS) return { ...crashes, end };
-  return { ...crashes, end, count: run.length, firstMs: crashes.lastMs - last.atMs + (run[0]?.atMs ?? 0) };
+  if (seriesFailures.length === 1 && last.atMs - (lines[0]?.atMs ?? 0) <= APART_MS)
+    return { ...crashes, end };
+  return {
+    ...crashes,
+    end,
+    count: seriesFailures.length,
+    firstMs: crashes.lastMs - last.atMs + (seriesFailures[0]?.atMs ?? 0),
+  };
 };
 
 /** The count and times (by this host's clock) of an instance's crashes, and the last result; undefined once over. */
@@ -55,32 +65,32 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: ClusterHealth) => {
   const hasEnded =
     !isCrashing(unit) && (crashes.lastMs < BOOT_MS || upMs >= quietMsOf(everyMsOf(crashes) ?? crashes.gapMs));
   const clock = cluster.facts.clocks.get(node) ?? [];
-  const notedMs = ourTimeAt(clock, crashes.lastMs);
-  if (crashes.count < RESTARTS_TO_LOOP || hasEnded || notedMs === undefined) return undefined;
-  const lastMs = Math.min(notedMs, cluster.atMs);
+  const lastCrashMs = ourTimeAt(clock, crashes.lastMs);
+  if (crashes.count < RESTARTS_TO_LOOP || hasEnded || lastCrashMs === undefined) return undefined;
+  const lastMs = Math.min(lastCrashMs, cluster.atMs);
   // In whole seconds, so that the cause stays the same from one reading of the node's clock to the next.
   const floorToSecond = (ms: number): number => Math.floor(ms / 1000) * 1000;
   const firstMs = crashes.firstMs && floorToSecond(lastMs) - floorToSecond(crashes.lastMs - crashes.firstMs);
-  const rhythm = { count: crashes.count, firstMs, lastMs: floorToSecond(lastMs) };
-  return { rhythm, end: crashes.end ?? { result: '' } };
+  const recurrence = { count: crashes.count, firstMs, lastMs: floorToSecond(lastMs) };
+  return { recurrence, end: crashes.end ?? { result: '' } };
 };
 
 /** One series for each service that keeps crashing, with the numbers of the instance that crashed last. */
 const crashSeries = (cluster: ClusterHealth): readonly FaultSeries[] => {
-  const crashed = [];
+  const crashingInstances = [];
   for (const instance of cluster.instances.values()) {
     const crashes = instance.unit?.crashes && crashesOf(instance, cluster);
-    if (crashes !== undefined) crashed.push({ instance, ...crashes });
+    if (crashes !== undefined) crashingInstances.push({ instance, ...crashes });
   }
-  return [...Map.groupBy(crashed, ({ instance }) => instance.service)].map(([service, all]) => {
-    const { rhythm, end } = all.reduce((a, b) => (b.rhythm.lastMs > a.rhythm.lastMs ? b : a));
+  return [...Map.groupBy(crashingInstances, ({ instance }) => instance.service)].map(([service, group]) => {
+    const { recurrence, end } = group.reduce((a, b) => (b.recurrence.lastMs > a.recurrence.lastMs ? b : a));
     return {
       kind: 'failed',
-      subjects: all.map(({ instance }) => instanceSubject(instance)),
-      nodes: all.map(({ instance }) => instance.node),
+      subjects: group.map(({ instance }) => instanceSubject(instance)),
+      nodes: group.map(({ instance }) => instance.node),
       services: [service],
       why: failedText({ kind: 'failed', state: 'crashing', end, restarts: 0 }),
-      ...rhythm,
+      ...recurrence,
     };
   });
 };
@@ -88,41 +98,41 @@ const crashSeries = (cluster: ClusterHealth): readonly FaultSeries[] => {
 /** The nodes that keep booting, and the services that somebody keeps restarting. */
 const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
   cluster.inventory.nodes.flatMap(({ name: node }) =>
-    [...(cluster.facts.restarts.get(node)?.series ?? [])].flatMap(([key, rhythm]): FaultSeries | [] => {
-      const { count, firstMs = 0, lastMs, after } = rhythm;
-      const quietMs = Math.max(quietMsOf(everyMsOf(rhythm)), key === BOOTS ? APART_MS : 0);
+    [...(cluster.facts.restarts.get(node)?.series ?? [])].flatMap(([key, recurrence]): FaultSeries | [] => {
+      const { count, firstMs = 0, lastMs, after } = recurrence;
+      const quietMs = Math.max(quietMsOf(everyMsOf(recurrence)), key === BOOTS ? APART_MS : 0);
       if (count < EPISODES_TO_RECUR || cluster.atMs - lastMs >= quietMs) return [];
       const series = { count, firstMs, lastMs, kind: 'recurring', nodes: [node] };
       if (key === BOOTS) return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
       const [service, unit] = [serviceByUnit(cluster.topology, key), unitOn(cluster, node, key)];
       if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > ROUTINE_MS) return [];
       // systemd restarts a unit with those that it requires.
-      const required = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
-      if (required.some((other) => wentTogether(unit, other))) return [];
+      const requiredUnits = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
+      if (requiredUnits.some((other) => wentTogether(unit, other))) return [];
       const subjects = [instanceSubject({ service: service.name, node })];
-      const why = `it is restarted${after ? `, each time just after ${unitLabel(after)} starts` : ''}`;
-      return { ...series, subjects, services: [service.name], why };
+      const description = `it is restarted${after ? `, each time just after ${unitLabel(after)} starts` : ''}`;
+      return { ...series, subjects, services: [service.name], why: description };
     }),
   );
 
-const describe = (series: FaultSeries, cluster: ClusterHealth): Detection => {
+const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection => {
   const { kind, subjects, nodes, services, why, count, firstMs, lastMs } = series;
   const isOfNodes = subjects.every((subject) => subject.kind === 'node');
-  const where = [isOfNodes ? '' : listNames(services), listNodes(nodes)].filter(Boolean).join(' on ');
-  const worksNow = cluster.counts.ok === cluster.instances.size ? 'It works at this moment. ' : '';
+  const location = [isOfNodes ? '' : listNames(services), listNodes(nodes)].filter(Boolean).join(' on ');
+  const worksNowText = cluster.counts.ok === cluster.instances.size ? 'It works at this moment. ' : '';
   return {
     subjects,
     services,
-    where,
+    where: location,
     why,
     episodeKind: kind,
     rhythm: { count, firstMs, lastMs },
     sinceMs: firstMs ?? lastMs,
     priority: 'minor',
-    summary: `${where} fails repeatedly: ${why}.`,
-    impact: `${worksNow}Users may notice each time that it fails.`,
+    summary: `${location} fails repeatedly: ${why}.`,
+    impact: `${worksNowText}Users may notice each time that it fails.`,
     advice: ({ instances }) =>
-      instances ? `${READ_LOG} ${instances}` : `look for an intermittent fault: ${where}`,
+      instances ? `${READ_LOG} ${instances}` : `look for an intermittent fault: ${location}`,
   };
 };
 
@@ -134,16 +144,21 @@ export const recurring: Detector = {
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {
-    const counted = history.filter(
+    const recurringSeries = history.filter(
       (series) => series.count >= EPISODES_TO_RECUR && !hasEnded(series, cluster.atMs),
     );
     // Without fresh data, it is not known whether the fault is absent at the moment.
     const isObserved = ({ services }: FaultSeries): boolean =>
       services.length === 0 || services.some((name) => membersOf(cluster, name).some(({ stale }) => !stale));
     return [
-      ...[...crashSeries(cluster), ...counted].filter(isObserved).map((series) => describe(series, cluster)),
+      ...[...crashSeries(cluster), ...recurringSeries]
+        .filter(isObserved)
+        .map((series) => describeSeries(series, cluster)),
       // Each stop or boot is a short-lived cause. Their repetition is a separate cause that persists between them.
-      ...restartSeries(cluster).map((series) => ({ ...describe(series, cluster), isRestartSeries: true })),
+      ...restartSeries(cluster).map((series) => ({
+        ...describeSeries(series, cluster),
+        isRestartSeries: true,
+      })),
     ];
   },
 };

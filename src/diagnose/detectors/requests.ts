@@ -1,7 +1,7 @@
 /**
- * Detects failures at the entry points of a cluster, which the topology calls doors. A door is either a user's request
- * that the operator has configured, or a port or shared address that discovery has found. Only a discovered door has a
- * `holder`: the node, and perhaps the service, that listens there. Each door is checked as a new client would use it.
+ * Detects failures at the entry points of a cluster. An entry point is either a user's request that the operator has
+ * configured, or a port or shared address that discovery has found. Only a discovered one has a `holder`: the node,
+ * and perhaps the service, that listens there. Each entry point is checked as a new client would use it.
  */
 
 import type { ClusterHealth } from '../../model/cluster.ts';
@@ -22,9 +22,9 @@ import {
 } from '../signals/entry-points.ts';
 import type { Detection, Detector } from './detector.ts';
 
-const describeRequest = (door: DoorState, cluster: ClusterHealth): Detection | [] => {
-  const { title, state, reason, changed, hasWorked, isMinor } = door;
-  const common = { subjects: [], where: title, reason, summary: doorText(door) };
+const describeRequest = (entryPoint: DoorState, cluster: ClusterHealth): Detection | [] => {
+  const { title, state, reason, changed, hasWorked, isMinor } = entryPoint;
+  const baseDetection = { subjects: [], where: title, reason, summary: doorText(entryPoint) };
   // A request that has never worked is no outage while the cluster boots.
   const isBooting =
     !hasWorked &&
@@ -32,42 +32,43 @@ const describeRequest = (door: DoorState, cluster: ClusterHealth): Detection | [
     !hasVerdict(cluster, 'down') &&
     !hasVerdict(cluster, 'degraded');
   if (state === 'works' || isBooting) return [];
-  if (state === 'unknown') return { ...common, verdict: 'unknown', priority: 'unconfirmed' };
+  if (state === 'unknown') return { ...baseDetection, verdict: 'unknown', priority: 'unconfirmed' };
   return {
-    ...common,
+    ...baseDetection,
     verdict: isMinor || doRequestsWork(cluster) ? 'degraded' : 'down',
     priority: 'no-contact',
     isUnexplained: true,
     sinceMs: changed.toMs,
     changed,
     entryPoint: title,
-    servedBy: instancesBehind(door, cluster),
+    servedBy: instancesBehind(entryPoint, cluster),
   };
 };
 
 /** Describes a discovered port that no longer serves, although its service passes its own checks. */
-const describeDeadPort = (door: DoorState, cluster: ClusterHealth): Detection | [] => {
-  const { title, holder, state, reason, changed } = door;
+const describeDeadPort = (entryPoint: DoorState, cluster: ClusterHealth): Detection | [] => {
+  const { title, holder, state, reason, changed } = entryPoint;
   if (holder === undefined || state !== 'fails' || isOutOfReach(cluster, holder.node)) return [];
   const instance = instanceAt(cluster, { service: '', ...holder });
   // The port may fail only because a service behind it is down, which has its own finding.
-  if (hasOutageBehind(door, cluster) || instance?.checks.some(({ verdict }) => verdict !== 'ok')) return [];
+  if (hasOutageBehind(entryPoint, cluster) || instance?.checks.some(({ verdict }) => verdict !== 'ok'))
+    return [];
   const nodes =
     cluster.topology.doors?.flatMap((one) => (one.title === title && one.holder?.node) || []) ?? [];
-  const where = holder.moves ? title : `${title} on ${listNodes([...new Set(nodes)])}`;
+  const location = holder.moves ? title : `${title} on ${listNodes([...new Set(nodes)])}`;
   return {
     subjects: [instance ? instanceSubject(instance) : nodeSubject(holder.node)],
     entryPoint: title,
     coversUnexplained: instance ? [instance] : [],
-    where,
+    where: location,
     reason,
     isUnexplained: true,
     sinceMs: changed.toMs,
     changed,
     priority: 'instance-down',
-    summary: `${asSentence(where)} no longer serves: ${reasonText(reason)}.`,
+    summary: `${asSentence(location)} no longer serves: ${reasonText(reason)}.`,
     impact: 'The impact on users is not known.',
-    advice: `find out what happened to ${where}`,
+    advice: `find out what happened to ${location}`,
   };
 };
 
@@ -76,7 +77,7 @@ export const REQUEST_DETECTORS: readonly Detector[] = [
     kind: 'dead-port',
     title: 'Port no longer serves',
     condition: 'A discovered port or shared address fails, although its service passes its checks.',
-    detect: (cluster) => doorStates(cluster).flatMap((door) => describeDeadPort(door, cluster)),
+    detect: (cluster) => doorStates(cluster).flatMap((entryPoint) => describeDeadPort(entryPoint, cluster)),
   },
   {
     kind: 'request',
@@ -84,6 +85,6 @@ export const REQUEST_DETECTORS: readonly Detector[] = [
     condition: 'A configured user request or a discovered entry point fails, or cannot be checked.',
     measuresUsers: true,
     role: 'symptom',
-    detect: (cluster) => reportedDoors(cluster).flatMap((door) => describeRequest(door, cluster)),
+    detect: (cluster) => reportedDoors(cluster).flatMap((entryPoint) => describeRequest(entryPoint, cluster)),
   },
 ];

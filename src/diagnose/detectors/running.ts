@@ -31,16 +31,16 @@ const remedyFor = ({ reason, unit }: InstanceState): string | undefined => {
 };
 
 const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
-  const all = instancesAmong(cluster, cause.subjects);
+  const subjectInstances = instancesAmong(cluster, cause.subjects);
   if (cause.reason?.kind === 'overrun') {
     // Only its log shows whether a job hangs or has much to do.
-    return all
+    return subjectInstances
       .map(instanceSubject)
       .map((job) =>
         manualStepOn(cause, cluster, job, `stop ${targetPhrase(job)} if its log says nothing new`),
       );
   }
-  return [...Map.groupBy(all, remedyFor)].flatMap(([remedy, instances]) => {
+  return [...Map.groupBy(subjectInstances, remedyFor)].flatMap(([remedy, instances]) => {
     if (remedy === undefined) return withObstacles(cluster, tryRestart(cause, cluster, instances));
     const nodes = instances.map(({ node }) => node);
     return manualStep({ ...cause, nodes }, cluster, `${remedy}: ${instancesText(instances)}`, instances);
@@ -49,11 +49,11 @@ const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
 
 /** In rescue mode, systemd has stopped everything including its own bus, so all services refuse connections. */
 const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string | undefined => {
-  const link = cluster.nodes.get(node)?.link;
-  if (link?.state !== 'failed' || !isSystemdSilent(link)) return undefined;
+  const connection = cluster.nodes.get(node)?.link;
+  if (connection?.state !== 'failed' || !isSystemdSilent(connection)) return undefined;
   // A single service may as well have failed by itself, on a host that has no systemd.
-  const failing = suspectInstances(cluster).filter((instance) => instance.node === node);
-  return failing.length > 1 ? link.failure.detail : undefined;
+  const failingInstances = suspectInstances(cluster).filter((instance) => instance.node === node);
+  return failingInstances.length > 1 ? connection.failure.detail : undefined;
 };
 
 /** These faults are certain, so `DETECTORS` lists them before a full disk or a firewall. */
@@ -76,8 +76,8 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
     title: 'Main process stuck',
     condition: 'The main process of an active unit is suspended, frozen or out of file descriptors.',
     matches: ({ reason }) => {
-      const ownReason = reason?.kind === 'units' ? reason.first.because : reason;
-      return ownReason?.kind === 'process' && { variant: ownReason.fault };
+      const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
+      return innerReason?.kind === 'process' && { variant: innerReason.fault };
     },
     // Resuming a process is milder than a restart, and loses nothing that the process holds.
     steps: (cause, cluster) =>
@@ -97,18 +97,18 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     isNetworkFault: true,
     isInferred: true,
     matches: ({ reason, checks }, { facts }) => {
-      const ownReason = reason?.kind === 'checks' ? reason.first?.because : reason;
-      if (ownReason?.kind !== 'shut-out') return false;
+      const innerReason = reason?.kind === 'checks' ? reason.first?.because : reason;
+      if (innerReason?.kind !== 'shut-out') return false;
       const ports = checks.flatMap((check) =>
         check.reason?.kind === 'shut-out' ? (facts.checks.get(check.id)?.target.port ?? []) : [],
       );
       // A server at its limit would not accept a connection from its own node either.
       const alternative =
-        ownReason.failure === 'only-local'
+        innerReason.failure === 'only-local'
           ? 'the address on which it listens'
           : "the server's limit of files or connections";
       return {
-        reason: ownReason,
+        reason: innerReason,
         advice: ({ nodes }) =>
           `check the firewall of ${nodes} for port ${[...new Set(ports)].join(', ')}, and ${alternative}`,
       };
@@ -122,8 +122,9 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     isTransient: true,
     matches: (instance, cluster) => {
       const { reason, lost } = failingFronts(instance)[0] ?? {};
-      const mayBeOwn = isLostPage(reason) || (reason?.kind === 'no-answer' && reason.failure !== 'timeout');
-      if (instance.verdict !== 'degraded' || reason === undefined || mayBeOwn) return false;
+      const mayBeProxyFault =
+        isLostPage(reason) || (reason?.kind === 'no-answer' && reason.failure !== 'timeout');
+      if (instance.verdict !== 'degraded' || reason === undefined || mayBeProxyFault) return false;
       return {
         reason,
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),

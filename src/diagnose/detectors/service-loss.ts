@@ -22,31 +22,41 @@ import { commonReason, reasonText, shortText, soleCheckReason, steadyReason } fr
 import { doRequestsWork } from '../signals/entry-points.ts';
 import type { Detection, Detector, Template } from './detector.ts';
 
-type Description = Omit<Detection, 'subjects'>;
+type LossDescription = Omit<Detection, 'subjects'>;
 
-const quorumLost = (title: string, members: readonly InstanceState[], quorum: QuorumState): Description => {
+const quorumLost = (
+  title: string,
+  members: readonly InstanceState[],
+  quorum: QuorumState,
+): LossDescription => {
   const { votes, expected, needed } = quorum;
   // The check that reports a member's role may be the last to answer.
-  const unseen = members.filter(({ verdict, reason, checks }) =>
+  const unknownMembers = members.filter(({ verdict, reason, checks }) =>
     verdict === 'degraded'
       ? checks.some((check) => check.verdict === 'unknown')
       : verdict === 'unknown' && reason?.kind !== 'node-unreachable',
   );
-  const unwatched = expected - members.filter(isVoter).length;
-  const possible = votes + unwatched + unseen.filter((one) => isVoter(one) && !isVoting(one)).length;
-  const count = possible > votes && possible < needed ? `at most ${possible}` : votes;
-  const why = unanimous(members.filter(isVoting).map(({ reason }) => namedFault(reason)?.means));
+  const unwatchedCount = expected - members.filter(isVoter).length;
+  const possibleVotes =
+    votes + unwatchedCount + unknownMembers.filter((one) => isVoter(one) && !isVoting(one)).length;
+  // Members that are not observed may vote, so the exact number of votes is not always known.
+  const count = possibleVotes > votes && possibleVotes < needed ? `at most ${possibleVotes}` : votes;
+  const explanation = unanimous(members.filter(isVoting).map(({ reason }) => namedFault(reason)?.means));
   return {
     priority: 'quorum-lost',
     summary:
       votes < needed
         ? `${title} has lost its quorum: ${count} of ${plural(expected, 'vote')}, ${needed} needed.`
-        : `${title} has no leader: ${why ?? `${votes} of ${expected} members answer`}.`,
+        : `${title} has no leader: ${explanation ?? `${votes} of ${expected} members answer`}.`,
     impact: 'It accepts no changes until enough members are back.',
   };
 };
 
-const twoLeaders = (title: string, nodes: readonly NodeName[], { primaries }: ServiceState): Description => ({
+const twoLeaders = (
+  title: string,
+  nodes: readonly NodeName[],
+  { primaries }: ServiceState,
+): LossDescription => ({
   priority: 'split-brain',
   summary: concurrentLeadersSentence(title, nodes, primaries?.isSplit),
   impact: `It counts as down, because the ${nodes.length === 2 ? 'two ' : ''}sides may accept different changes.`,
@@ -55,17 +65,19 @@ const twoLeaders = (title: string, nodes: readonly NodeName[], { primaries }: Se
 /** The most common reason of the instances, and only the nodes that have exactly this reason. */
 const mainReasonOf = (instances: readonly InstanceState[]) => {
   const reason = commonReason(instances.map(steadyReason));
-  const alike = instances.filter((instance) => reasonText(steadyReason(instance)) === reasonText(reason));
-  return { reason, nodes: alike.map(({ node }) => node) };
+  const withThisReason = instances.filter(
+    (instance) => reasonText(steadyReason(instance)) === reasonText(reason),
+  );
+  return { reason, nodes: withThisReason.map(({ node }) => node) };
 };
 
 /** Names the members outside `namedNodes`, with their reason if they share one; empty if there are none. */
 const otherMembersText = (members: readonly InstanceState[], namedNodes: readonly NodeName[]): string => {
-  const others = members.filter(({ node }) => !namedNodes.includes(node));
-  if (others.length === 0) return '';
-  const nodes = others.map(({ node }) => node);
-  const why = unanimous(others.map((member) => shortText(steadyReason(member))));
-  return ` It is also unavailable on ${onNodes(nodes, members.length)}${why ? `: ${why}` : ''}.`;
+  const otherMembers = members.filter(({ node }) => !namedNodes.includes(node));
+  if (otherMembers.length === 0) return '';
+  const nodes = otherMembers.map(({ node }) => node);
+  const explanation = unanimous(otherMembers.map((member) => shortText(steadyReason(member))));
+  return ` It is also unavailable on ${onNodes(nodes, members.length)}${explanation ? `: ${explanation}` : ''}.`;
 };
 
 /** Describes a service of which no member serves its callers. */
@@ -73,50 +85,50 @@ const noMemberServes = (
   service: ServiceState,
   title: string,
   members: readonly InstanceState[],
-): Description => {
+): LossDescription => {
   const failsOn = (nodes: readonly NodeName[], reason: Reason | undefined): string =>
     `${title} fails on ${onNodes(nodes, members.length)}: ${reasonText(reason)}.`;
   // The other members may be healthy, like the replicas of a primary that accepts no changes.
-  const refusing = members.filter(reportsRefusal);
-  if (refusing.length > 0) {
-    const withOwnFault = refusing.filter((member) => !suffersForPeer(member));
-    const { reason, nodes } = mainReasonOf(withOwnFault.length > 0 ? withOwnFault : refusing);
+  const refusingMembers = members.filter(reportsRefusal);
+  if (refusingMembers.length > 0) {
+    const faultyMembers = refusingMembers.filter((member) => !suffersForPeer(member));
+    const { reason, nodes } = mainReasonOf(faultyMembers.length > 0 ? faultyMembers : refusingMembers);
     return { summary: failsOn(nodes, soleCheckReason(reason)) };
   }
-  const front = members.every(isRefusing) ? undefined : frontFailingEverywhere(members);
-  if (front !== undefined) {
-    const running = members.flatMap(({ node, verdict }) => (verdict === 'degraded' ? node : []));
-    const impact = `Requests through ${title} fail${front.front === 'page' ? '' : ' for that backend'}.`;
-    return { summary: failsOn(running, front.reason), impact, overridesMatrix: true };
+  const failingFront = members.every(isRefusing) ? undefined : frontFailingEverywhere(members);
+  if (failingFront !== undefined) {
+    const runningNodes = members.flatMap(({ node, verdict }) => (verdict === 'degraded' ? node : []));
+    const impact = `Requests through ${title} fail${failingFront.front === 'page' ? '' : ' for that backend'}.`;
+    return { summary: failsOn(runningNodes, failingFront.reason), impact, overridesMatrix: true };
   }
-  const down = members.filter(({ verdict }) => verdict === 'down');
-  const failing = down.length > 0 ? down : members;
-  const { reason = service.reason, nodes: alike } = mainReasonOf(failing);
-  const why = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
-  const predicate = members.every(isRefusing) || failing.every(hasHangingPages) ? 'fails' : 'is down';
+  const downMembers = members.filter(({ verdict }) => verdict === 'down');
+  const failingMembers = downMembers.length > 0 ? downMembers : members;
+  const { reason = service.reason, nodes: nodesWithReason } = mainReasonOf(failingMembers);
+  const explanation = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
+  const predicate = members.every(isRefusing) || failingMembers.every(hasHangingPages) ? 'fails' : 'is down';
   return {
     summary: ({ obstacle }) => {
-      const nodes = obstacle === undefined ? alike : failing.map(({ node }) => node);
-      const rest = otherMembersText(members, nodes);
-      return `${title} ${predicate} on ${onNodes(nodes, members.length)}: ${obstacle ?? why}.${rest}`;
+      const nodes = obstacle === undefined ? nodesWithReason : failingMembers.map(({ node }) => node);
+      const othersText = otherMembersText(members, nodes);
+      return `${title} ${predicate} on ${onNodes(nodes, members.length)}: ${obstacle ?? explanation}.${othersText}`;
     },
   };
 };
 
 /** Describes a group of which only standbys serve; undefined for any other. */
-const primaryLost = (title: string, all: readonly InstanceState[], cluster: ClusterHealth) => {
-  const members = all.map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) }));
+const primaryLost = (title: string, instances: readonly InstanceState[], cluster: ClusterHealth) => {
+  const members = instances.map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) }));
   if (!isPrimaryLost(members)) return undefined;
-  const lost = members.filter(isNotServing);
-  const primaries = lost.filter(({ fixedRole }) => fixedRole !== 'standby');
-  const { reason, nodes } = mainReasonOf(primaries.length > 0 ? primaries : lost);
+  const lostMembers = members.filter(isNotServing);
+  const primaries = lostMembers.filter(({ fixedRole }) => fixedRole !== 'standby');
+  const { reason, nodes } = mainReasonOf(primaries.length > 0 ? primaries : lostMembers);
   const summary: Template = ({ obstacle }) =>
     `${title} has lost its primary on ${sentenceList(nodes)}: ${obstacle ?? reasonText(soleCheckReason(reason))}.`;
   const impact = 'All writes fail. A standby serves only reads, and does not take over by itself.';
   return { summary, impact, overridesMatrix: true };
 };
 
-const describe = (service: ServiceState, cluster: ClusterHealth): Description => {
+const describeLoss = (service: ServiceState, cluster: ClusterHealth): LossDescription => {
   const { name, verdict, reason, quorum } = service;
   const title = serviceTitle(cluster.topology, name);
   if (verdict !== 'down') {
@@ -148,6 +160,6 @@ export const serviceLoss: Detector = {
       .map((service) => ({
         subjects: [serviceSubject(service.name)],
         reason: service.reason,
-        ...describe(service, cluster),
+        ...describeLoss(service, cluster),
       })),
 };

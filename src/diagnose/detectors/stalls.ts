@@ -1,4 +1,8 @@
-/** Detects where slow requests spend their time: in an instance that waits for nobody, or at a peer outside the cluster. */
+/**
+ * Detects where slow requests spend their time: in an instance that waits for nobody, or at a peer outside the
+ * cluster. A hop is the observed wait of one instance for a peer. `signals/waits.ts` follows the hops from each slow
+ * instance, and the end of such a chain is the bottleneck.
+ */
 
 import { namedFault } from '../../facts/answer.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -29,7 +33,11 @@ import type { Detection, Detector } from './detector.ts';
 /** A stall is mentioned for this many ms after its end, because workers that time out together empty the queue. */
 const RELAPSE_MS = 30_000;
 
-const signsAt = (instances: readonly InstanceState[], cluster: ClusterHealth): readonly Delay[] =>
+/** A stall may have begun this long before it was first measured, ms. */
+const ONSET_UNCERTAINTY_MS = 30_000;
+
+/** The signs of slowness at these instances that have a description, such as a long accept queue. */
+const describedDelaysAt = (instances: readonly InstanceState[], cluster: ClusterHealth): readonly Delay[] =>
   delaysOf(cluster).filter(({ instance, text }) => text !== undefined && instances.includes(instance));
 
 /** "PHP-FPM on node01, node02", for the service of the first instance. */
@@ -39,7 +47,7 @@ const titleOf = (instances: readonly InstanceState[], { topology }: ClusterHealt
   return `${serviceTitle(topology, service)} on ${listNodes([...nodes].toSorted())}`;
 };
 
-const stallOf = (instances: readonly InstanceState[], cluster: ClusterHealth): Detection => {
+const baseDetection = (instances: readonly InstanceState[], cluster: ClusterHealth): Detection => {
   const sinceMs = Math.min(
     ...instances.map((one) => waitStates(cluster).get(one)?.delay.sinceMs ?? cluster.atMs),
   );
@@ -50,33 +58,35 @@ const stallOf = (instances: readonly InstanceState[], cluster: ClusterHealth): D
     priority: 'instance-down',
     impact: 'Requests wait, and may time out.',
     sinceMs,
-    changed: { fromMs: sinceMs - 30_000, toMs: sinceMs },
+    changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
   };
 };
 
-const adviceFor = ({ from, to, wait }: Hop, awaited: string): string => {
-  if (to !== undefined) return `find out why ${awaited} does not answer in time`;
+const adviceFor = ({ from, to, wait }: Hop, peerText: string): string => {
+  if (to !== undefined) return `find out why ${peerText} does not answer in time`;
   return wait.port === DNS_PORT
-    ? `check ${awaited}, and /etc/resolv.conf on ${from.node}`
-    : `check ${awaited}, which is outside the watched services; a restart will not help`;
+    ? `check ${peerText}, and /etc/resolv.conf on ${from.node}`
+    : `check ${peerText}, which is outside the watched services; a restart will not help`;
 };
 
 /** Describes waits for one peer. The subject is that peer or, if it is not watched, its callers. */
 const describeWait = (hops: Group<Hop>, cluster: ClusterHealth): Detection => {
   const [first] = hops;
   const callers = hops.map(({ from }) => from);
-  const awaited = awaitedText(first, cluster);
+  const peerText = awaitedText(first, cluster);
   const instances = first.to ? [first.to] : callers;
   return {
-    ...stallOf(instances, cluster),
-    why: [hopsText(hops, cluster), signsAt(instances, cluster)[0]?.text].filter(Boolean).join(', and '),
-    summary: `${titleOf(callers, cluster)} is waiting for ${awaited}.`,
+    ...baseDetection(instances, cluster),
+    why: [hopsText(hops, cluster), describedDelaysAt(instances, cluster)[0]?.text]
+      .filter(Boolean)
+      .join(', and '),
+    summary: `${titleOf(callers, cluster)} is waiting for ${peerText}.`,
     // The time may be spent behind a Unix socket, which has no timers.
     isUnexplained:
       first.to !== undefined &&
       localBackends(first.to, cluster).length > 0 &&
       !runsContainers(cluster, first.to),
-    advice: adviceFor(first, awaited),
+    advice: adviceFor(first, peerText),
     // A short wait or a firewall before an outside host counts for less than a fault in a dependency.
     mayBeEffect: first.to !== undefined || hops.every(({ wait }) => (wait.waitMs ?? 0) < SEVERE_WAIT_MS),
   };
@@ -88,18 +98,18 @@ const PREDICATES: Readonly<Partial<Record<Delay['source'], string>>> = {
 };
 
 /** Describes instances of one service that are slow although they are not seen to wait for anybody. */
-const describeSigns = (signs: Group<Delay>, cluster: ClusterHealth): Detection => {
-  const instances = [...new Set(signs.map(({ instance }) => instance))];
-  const [{ source, text }] = signs;
+const describeSlowInstances = (delays: Group<Delay>, cluster: ClusterHealth): Detection => {
+  const instances = [...new Set(delays.map(({ instance }) => instance))];
+  const [{ source, text }] = delays;
   return {
-    ...stallOf(instances, cluster),
+    ...baseDetection(instances, cluster),
     why: text,
     summary: `${titleOf(instances, cluster)} ${PREDICATES[source] ?? 'is slower than usual'}.`,
     isUnexplained: true,
   };
 };
 
-const describeEnded = (
+const describeEndedStall = (
   { subjects, services: [name = ''], why }: FaultSeries,
   cluster: ClusterHealth,
 ): Detection => ({
@@ -113,36 +123,40 @@ const onlyHangs = (instance: InstanceState): boolean =>
   instance.verdict === 'ok' || (mayLackPartner(instance) && !namedFault(instance.reason));
 
 /** The same service is seen to wait on another node, so the readings have probably only missed its wait here. */
-const waitsElsewhere = (end: InstanceState, cluster: ClusterHealth): boolean => {
-  const services = [end, ...localBackends(end, cluster)].map(({ service }) => service);
+const waitsElsewhere = (bottleneck: InstanceState, cluster: ClusterHealth): boolean => {
+  const services = [bottleneck, ...localBackends(bottleneck, cluster)].map(({ service }) => service);
   return (
-    end.verdict === 'ok' &&
-    signsAt([end], cluster).length === 0 &&
+    bottleneck.verdict === 'ok' &&
+    describedDelaysAt([bottleneck], cluster).length === 0 &&
     [...waitStates(cluster)].some(
-      ([{ service, node }, { hops }]) => hops.length > 0 && node !== end.node && services.includes(service),
+      ([{ service, node }, { hops }]) =>
+        hops.length > 0 && node !== bottleneck.node && services.includes(service),
     )
   );
 };
 
 const presentStalls = (cluster: ClusterHealth): readonly Detection[] => {
-  const hopsTo = waitsFor(cluster);
-  const ends = [...waitStates(cluster)].flatMap(([one, { hops }]) =>
-    hops.length === 0 && onlyHangs(one) ? one : [],
+  const hopsByTarget = waitsFor(cluster);
+  const bottlenecks = [...waitStates(cluster)].flatMap(([instance, { hops }]) =>
+    hops.length === 0 && onlyHangs(instance) ? instance : [],
   );
+  const hopsToOutside = hopsByTarget.get(undefined) ?? [];
+  const hopsToBottlenecks = bottlenecks
+    .filter((bottleneck) => !waitsElsewhere(bottleneck, cluster))
+    .flatMap((bottleneck) => hopsByTarget.get(bottleneck) ?? []);
   const waits = [
-    ...groupsOf(hopsTo.get(undefined) ?? [], ({ from, wait }) => `${from.service} ${wait.host} ${wait.port}`),
-    ...groupsOf(
-      ends.filter((end) => !waitsElsewhere(end, cluster)).flatMap((end) => hopsTo.get(end) ?? []),
-      ({ to }) => to,
-    ),
+    ...groupsOf(hopsToOutside, ({ from, wait }) => `${from.service} ${wait.host} ${wait.port}`),
+    ...groupsOf(hopsToBottlenecks, ({ to }) => to),
   ];
-  const signs = signsAt(
-    ends.filter((end) => !hopsTo.has(end)),
+  const delays = describedDelaysAt(
+    bottlenecks.filter((bottleneck) => !hopsByTarget.has(bottleneck)),
     cluster,
   );
   return [
     ...waits.map((hops) => describeWait(hops, cluster)),
-    ...groupsOf(signs, ({ instance }) => instance.service).map((same) => describeSigns(same, cluster)),
+    ...groupsOf(delays, ({ instance }) => instance.service).map((group) =>
+      describeSlowInstances(group, cluster),
+    ),
   ];
 };
 
@@ -156,11 +170,11 @@ export const stalledService: Detector = {
   isCandidate: true,
   delaysCallers: true,
   detect: (cluster, series) => {
-    const recent = series.find(
+    const recentStall = series.find(
       ({ kind, endedMs = cluster.atMs }) => kind === 'stalled' && cluster.atMs - endedMs < RELAPSE_MS,
     );
-    return recent && delaysOf(cluster).length === 0
-      ? [describeEnded(recent, cluster)]
+    return recentStall && delaysOf(cluster).length === 0
+      ? [describeEndedStall(recentStall, cluster)]
       : presentStalls(cluster);
   },
   inspect: readRunningLog,

@@ -24,9 +24,12 @@ import { readLog } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
-const BEGINNING_SHARE = 0.05;
+const MIN_REPORTED_SHARE = 0.05;
 /** From this share on, the failures of a single client replace "healthy", although they raise no alarm. */
 const MOST_REQUESTS = 0.5;
+
+/** Requests may have begun to fail this long before the first failure was counted, ms. */
+const ONSET_UNCERTAINTY_MS = 10_000;
 
 const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Detection => {
   const { share, sinceMs, failures } = failing;
@@ -42,22 +45,23 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
     isUnexplained: true,
     sinceMs,
     isOlder: sinceMs < cluster.facts.startedAtMs,
-    changed: { fromMs: sinceMs - 10_000, toMs: sinceMs },
+    changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
     servedBy: instances,
   };
 };
 
 /** A drop in traffic proves nothing: the clients may be gone, or their requests may hang or never arrive. */
 const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
-  [...trafficByService(cluster)].flatMap(([service, all]) => {
-    const silences = all.flatMap(({ silence }) => silence ?? []);
-    if (silences.length === 0 || all.some(({ perSecond, silence }) => perSecond > 0 && !silence)) return [];
+  [...trafficByService(cluster)].flatMap(([service, memberTraffic]) => {
+    const silences = memberTraffic.flatMap(({ silence }) => silence ?? []);
+    if (silences.length === 0 || memberTraffic.some(({ perSecond, silence }) => perSecond > 0 && !silence))
+      return [];
     const sinceMs = Math.max(...silences.map((one) => one.sinceMs));
-    const before = formatRate(silences.reduce((sum, { perSecond }) => sum + perSecond, 0));
-    const since = formatClock(sinceMs, cluster.options.timeZone ?? 0);
+    const earlierRate = formatRate(silences.reduce((sum, { perSecond }) => sum + perSecond, 0));
+    const sinceText = formatClock(sinceMs, cluster.options.timeZone ?? 0);
     const title = serviceTitle(cluster.topology, service);
-    const summary = `${title} has logged no request since ${since}, after ${before} a second until then.`;
-    return { subjects: all.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
+    const summary = `${title} has logged no request since ${sinceText}, after ${earlierRate} a second until then.`;
+    return { subjects: memberTraffic.map(({ instance }) => instanceSubject(instance)), summary, sinceMs };
   });
 
 /** The services that have stopped logging requests. They may hang, so the absence of failures proves nothing. */
@@ -65,17 +69,17 @@ export const silentServices = (cluster: ClusterHealth): readonly ServiceName[] =
   describeSilence(cluster).flatMap(({ subjects: [one] }) => (one?.kind === 'instance' ? one.service : []));
 
 /** Reports requests that have just begun to fail. A restart causes that too, so it is only an anomaly at first. */
-const describeBeginning = (cluster: ClusterHealth): readonly Detection[] =>
+const describeFirstErrors = (cluster: ClusterHealth): readonly Detection[] =>
   (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
     const { instance, atMs, failedShare } = traffic;
     const errors = traffic.failures.filter(
       ({ standing, outcome, isSurprising, lastMs }) =>
         standing === 'suspected' && isSurprising && isServerError(outcome) && atMs - lastMs < INTERVAL_MS,
     );
-    if (errors.length === 0 || failedShare < BEGINNING_SHARE) return [];
-    const where = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
+    if (errors.length === 0 || failedShare < MIN_REPORTED_SHARE) return [];
+    const location = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
     const text = failuresText(errors);
-    const summary = `Requests have just begun to fail: ${text} (${where}).`;
+    const summary = `Requests have just begun to fail: ${text} (${location}).`;
     return {
       subjects: [instanceSubject(instance)],
       summary,
@@ -90,15 +94,15 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
       ({ standing, outcome }) => standing !== 'suspected' && isServerError(outcome),
     );
     if (errors.length === 0 || failingRequests(cluster).length > 0) return [];
-    const why = errors.some(({ standing }) => standing === 'extra')
+    const mitigation = errors.some(({ standing }) => standing === 'extra')
       ? 'the usual requests still succeed'
       : 'the log shows no earlier success';
     const text = failuresText(errors);
     const subjects = [instanceSubject(instance)];
     if (failedShare < OUTAGE_SHARE || errors.every(({ outcome }) => outcome === 'abandoned'))
-      return { subjects, summary: `${instance.id}: ${text}, but ${why}` };
+      return { subjects, summary: `${instance.id}: ${text}, but ${mitigation}` };
     // An overload looks like a vulnerability scanner in the log, so this is an anomaly and raises no alarm.
-    const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${why}.`;
+    const summary = `${formatShare(failedShare)} of requests fail on ${instance.node}: ${text}, but ${mitigation}.`;
     return {
       subjects,
       role: 'anomaly',
@@ -110,14 +114,22 @@ const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
 /** Failures that one client gets while the others are served, as a crawler does at a rate limit. */
 const describeSingleClient = (cluster: ClusterHealth): readonly Detection[] =>
   instanceTraffic(cluster).flatMap(({ instance, singleClientShare = 0 }): Detection | [] => {
-    if (singleClientShare < BEGINNING_SHARE) return [];
-    const what = `${formatShare(singleClientShare)} of requests fail`;
+    if (singleClientShare < MIN_REPORTED_SHARE) return [];
+    const failureText = `${formatShare(singleClientShare)} of requests fail`;
     const subjects = [instanceSubject(instance)];
-    const but = 'but only those of one client';
+    const qualification = 'but only those of one client';
     if (singleClientShare < MOST_REQUESTS)
-      return { subjects, summary: `${instance.id}: ${what}, ${but}; other clients are served` };
+      return {
+        subjects,
+        summary: `${instance.id}: ${failureText}, ${qualification}; other clients are served`,
+      };
     const impact = 'Other clients are served. It is not known whether that client is a proxy.';
-    return { subjects, role: 'anomaly', summary: `${what} on ${instance.node}, ${but}.`, impact };
+    return {
+      subjects,
+      role: 'anomaly',
+      summary: `${failureText} on ${instance.node}, ${qualification}.`,
+      impact,
+    };
   });
 
 export const TRAFFIC_DETECTORS: readonly Detector[] = [
@@ -136,7 +148,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
     condition:
       'At least 5 % of the requests of an instance have just failed, which is not yet known to last.',
     role: 'anomaly',
-    detect: describeBeginning,
+    detect: describeFirstErrors,
   },
   {
     kind: 'no-requests',

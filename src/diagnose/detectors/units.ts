@@ -24,16 +24,19 @@ const downUnit = ({ verdict, reason, unit }: InstanceState): UnitFacts | undefin
   reason?.kind !== 'stopping' && (verdict === 'down' || reason?.kind === 'units') ? unit : undefined;
 
 /** The step that starts a stopped service or its trigger unit; undefined if systemd would skip that start. */
-const startAlone = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
+const startSingleUnit = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
   if (subject.kind === 'service' || meetCondition(cause, cluster, subject) !== undefined) return undefined;
   const unit = subjectUnit(cluster, subject);
   const [trigger] = unit?.triggers ?? [];
   if (trigger !== undefined)
     return manualStepOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
   const restart = actionStep(cause, cluster, 'restart', subject);
-  const by = unit && skippedBy(unit);
-  return restart && by
-    ? { ...restart, why: `its ${SKIP_SETTING[by]} was not met; systemd checks it again at each start` }
+  const skipReason = unit && skippedBy(unit);
+  return restart && skipReason
+    ? {
+        ...restart,
+        why: `its ${SKIP_SETTING[skipReason]} was not met; systemd checks it again at each start`,
+      }
     : restart;
 };
 
@@ -107,9 +110,9 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       const unit = downUnit(instance);
       const { reason } = instance;
       // A timer's job that runs again counts as failed until it succeeds.
-      const ownReason = reason?.kind === 'units' ? reason.first.because : reason;
+      const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
       if (unit === undefined || hasPassedOn('SIGTERM', unit)) return false;
-      if (!isFailing(unit) && ownReason?.kind !== 'failed') return false;
+      if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
       return wasKilled(unit) ? { variant: 'killed' } : true;
     },
     inspect: readFailureLog,
@@ -126,7 +129,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
     },
     steps: (cause, cluster) =>
       cause.subjects.flatMap((subject) => meetCondition(cause, cluster, subject) ?? []),
-    start: startAlone,
+    start: startSingleUnit,
   }),
   instanceDetector({
     kind: 'stopped',
@@ -144,6 +147,6 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;
       return obstacle === undefined || { variant: 'dropped', obstacle };
     },
-    start: startAlone,
+    start: startSingleUnit,
   }),
 ];

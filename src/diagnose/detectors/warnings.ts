@@ -32,11 +32,13 @@ import { singleDetector } from './detector.ts';
 
 /** Failed units that no failing service already reports. */
 const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | undefined => {
-  const affected = [...nodes.values()].filter((node) => node.failedUnits !== undefined);
-  const withNames = affected.filter((node) => node.failedUnits?.length);
-  if (affected.length === 0) return undefined;
-  const subjects = (withNames.length > 0 ? withNames : affected).map(({ name }) => nodeSubject(name));
-  const names = [...new Set(withNames.flatMap((node) => node.failedUnits ?? []))].map((unit) =>
+  const affectedNodes = [...nodes.values()].filter((node) => node.failedUnits !== undefined);
+  const nodesWithUnitNames = affectedNodes.filter((node) => node.failedUnits?.length);
+  if (affectedNodes.length === 0) return undefined;
+  const subjects = (nodesWithUnitNames.length > 0 ? nodesWithUnitNames : affectedNodes).map(({ name }) =>
+    nodeSubject(name),
+  );
+  const names = [...new Set(nodesWithUnitNames.flatMap((node) => node.failedUnits ?? []))].map((unit) =>
     checkedContainer(unit) ? `Health check of container ${checkedContainer(unit)}` : unitLabel(unit),
   );
   if (names.length === 0) {
@@ -58,14 +60,14 @@ const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | und
 const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undefined => {
   // A busy console causes timeouts by itself.
   const isBusy = lagText(options.lag, nodes.size) !== undefined;
-  const all = [...nodes.values()].filter(({ reachable }) => reachable);
-  const dead = sshFailures(all).filter(
+  const reachableNodes = [...nodes.values()].filter(({ reachable }) => reachable);
+  const deadServers = sshFailures(reachableNodes).filter(
     ({ failure: { kind, atJump, isHostUp } }) =>
       !atJump && (kind === 'refused' || isHostUp || (kind === 'timeout' && !isBusy)),
   );
-  if (dead.length === 0 || !all.some(({ link }) => link.state === 'up')) return undefined;
+  if (deadServers.length === 0 || !reachableNodes.some(({ link }) => link.state === 'up')) return undefined;
   return {
-    subjects: dead.map(({ name }) => nodeSubject(name)),
+    subjects: deadServers.map(({ name }) => nodeSubject(name)),
     why: 'ssh does not answer',
     summary: ({ place }) => `The services answer, but ssh does not on ${place}.`,
     impact: 'Units and disks cannot be seen there, and no action can run.',
@@ -73,11 +75,11 @@ const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undef
 };
 
 /** Within this many ms after a port has closed, its check has failed. */
-const NOTICED_MS = 5000;
+const CHECK_LAG_MS = 5000;
 
-/** Whether an answer from `answeredMs` came after the unit went down. An earlier answer proves nothing. */
+/** Whether a response at `respondedMs` came after the unit went down. An earlier one proves nothing. */
 const isAfterStop = (
-  answeredMs: number,
+  respondedMs: number,
   instance: InstanceState,
   unit: UnitFacts,
   { facts, atMs, options }: ClusterHealth,
@@ -85,8 +87,8 @@ const isAfterStop = (
   const { node, checks, sinceMs } = instance;
   const stoppedMs = unit.stateChangeMs ?? unit.inactiveEnterMs;
   // systemd forgets the times of a stopped unit to which nothing refers.
-  if (!stoppedMs) return checks.length > 0 && (atMs - sinceMs > NOTICED_MS || !hasBootGrace(options));
-  return (nodeTimeAt(facts.clocks.get(node) ?? [], answeredMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
+  if (!stoppedMs) return checks.length > 0 && (atMs - sinceMs > CHECK_LAG_MS || !hasBootGrace(options));
+  return (nodeTimeAt(facts.clocks.get(node) ?? [], respondedMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
 };
 
 const lastPassMs = ({ checks }: InstanceState, { facts }: ClusterHealth): number =>
@@ -103,10 +105,10 @@ export const leftoverClaims = (instance: InstanceState, cluster: ClusterHealth):
   });
 };
 
-/** Makes a warning detector from a rule about one healthy instance. `whyOf` returns no text if all is well. */
+/** Makes a warning detector from a rule about one healthy instance. `problemOf` returns no text if all is well. */
 const instanceWarningDetector = (
   description: Description,
-  whyOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
+  problemOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
 ): Detector => ({
   ...description,
   role: 'warning',
@@ -115,7 +117,9 @@ const instanceWarningDetector = (
     [...cluster.instances.values()].flatMap((instance): Detection | [] => {
       // Only an instance whose unit contradicts its checks has this reason, which keeps a healthy cluster cheap.
       const text =
-        instance.reason?.kind === 'contradicted' && instance.unit && whyOf(instance, instance.unit, cluster);
+        instance.reason?.kind === 'contradicted' &&
+        instance.unit &&
+        problemOf(instance, instance.unit, cluster);
       if (!text) return [];
       const title = serviceTitle(cluster.topology, instance.service);
       return {
@@ -178,11 +182,16 @@ export const WARNING_DETECTORS: readonly Detector[] = [
 ];
 
 /** Makes a detector whose notice is the first of the lines, followed by the number of the others. */
-const notice = (description: Description, linesOf: (cluster: ClusterHealth) => readonly string[]): Detector =>
+const noticeDetector = (
+  description: Description,
+  linesOf: (cluster: ClusterHealth) => readonly string[],
+): Detector =>
   singleDetector(description, 'notice', (cluster) => {
-    const [first, ...others] = linesOf(cluster);
+    const [first, ...otherLines] = linesOf(cluster);
     return (
-      first !== undefined && { summary: others.length === 0 ? first : `${first} · +${others.length} more` }
+      first !== undefined && {
+        summary: otherLines.length === 0 ? first : `${first} · +${otherLines.length} more`,
+      }
     );
   });
 
@@ -201,8 +210,8 @@ const instanceLine = (instance: InstanceState, text = reasonText(instance.reason
 const sshLines = ({ nodes }: Pick<ClusterHealth, 'nodes'>): readonly string[] =>
   [...Map.groupBy(sshFailures([...nodes.values()]), ({ failure }) => sshFailureText(failure))]
     .toSorted(([, a], [, b]) => b.length - a.length)
-    .map(([text, same]) => {
-      const names = same.map(({ name }) => name);
+    .map(([text, group]) => {
+      const names = group.map(({ name }) => name);
       return `ssh to ${nodes.size === 1 ? 'the node' : onNodes(names, nodes.size)} fails · ${text}`;
     });
 
@@ -239,7 +248,7 @@ const foreignCertificateLines = ({ facts, inventory }: ClusterHealth): readonly 
 
 /** The header shows the first notice, so the most important ones come first. */
 export const NOTICE_DETECTORS: readonly Detector[] = [
-  notice(
+  noticeDetector(
     {
       kind: 'host',
       title: 'Host problem',
@@ -250,7 +259,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
         hostFaults.map((fault) => `${name} · ${hostFaultText(fault)}`),
       ),
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'ssh',
       title: 'ssh fails',
@@ -258,7 +267,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     (cluster) => sshLines(cluster).slice(0, 1),
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'stopped-program',
       title: 'Program stopped',
@@ -267,7 +276,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     stoppedProgramLines,
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'next-start',
       title: 'Next start at risk',
@@ -276,7 +285,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     nextStartLines,
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'not-found',
       title: 'Discovery incomplete',
@@ -284,7 +293,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     },
     ({ topology }) => (topology.missing ? [gapSentence(topology.missing)] : []),
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'certificate-ends',
       title: 'Certificate expires soon',
@@ -297,7 +306,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
         .slice(0, 1)
         .map((instance) => instanceLine(instance)),
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'retired',
       title: 'Instance retired',
@@ -307,7 +316,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
       healthyWithReason(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),
   ),
   // An error that goes back to the start of the unit's log may or may not be new.
-  notice(
+  noticeDetector(
     {
       kind: 'old-error',
       title: 'Error of unknown age',
@@ -319,7 +328,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
         .slice(0, 1)
         .map(({ name, node, text }) => `${name}@${node}, too short a log to compare · ${messageOf(text)}`),
   ),
-  notice(
+  noticeDetector(
     {
       kind: 'foreign-certificate',
       title: 'Certificate of another node',

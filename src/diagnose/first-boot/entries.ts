@@ -71,31 +71,34 @@ export type RawNodeBoot = {
 /** The units of a node's boot: the documented chain in its order, then the other services and steps. */
 const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
   const { chain, steps, ready } = topology.firstBoot;
-  const here = topology.services.filter((service) => node.services.includes(service.name));
-  const service = (unit: UnitName): Service | undefined => here.find((other) => hasUnit(other, unit));
-  const chained = chain.flatMap((unit): BootUnit[] => {
+  const nodeServices = topology.services.filter((service) => node.services.includes(service.name));
+  const serviceWith = (unit: UnitName): Service | undefined =>
+    nodeServices.find((other) => hasUnit(other, unit));
+  const chainUnits = chain.flatMap((unit): BootUnit[] => {
     if (unit === ready.unit) return [];
     const step = stepByName(topology, unit);
     if (step !== undefined)
       return runsOn(step, node) ? [{ unit, name: step.name, inChain: true, definition: step }] : [];
-    const definition = service(unit);
+    const definition = serviceWith(unit);
     if (definition !== undefined) return [{ unit, name: definition.name, inChain: true, definition }];
     const isTarget = unit.endsWith('.target');
     return isTarget ? [{ unit, name: unit.replace(/\.target$/u, ''), inChain: true }] : [];
   });
-  const outsideChain = [...here, ...steps.filter((step) => runsOn(step, node))]
+  const outsideChain = [...nodeServices, ...steps.filter((step) => runsOn(step, node))]
     .filter((other) => !chain.some((unit) => hasUnit(other, unit)))
     .map((definition) => ({ unit: definition.unit, name: definition.name, inChain: false, definition }));
-  return [...chained, { unit: ready.unit, name: 'ready', inChain: true }, ...outsideChain];
+  return [...chainUnits, { unit: ready.unit, name: 'ready', inChain: true }, ...outsideChain];
 };
 
 /** The unit was down before its current start, so its times are not those of its first start. */
 const wasDown = (unit: UnitFacts): boolean => (unit.inactiveEnterMs ?? 0) > 0;
 
-const firstStart = (units: readonly UnitFacts[]): number | undefined => {
-  const begun = units.filter((unit) => (unit.inactiveExitMs ?? 0) > 0);
-  const first = begun.filter((unit) => !wasDown(unit));
-  const times = (first.length > 0 ? first : begun).flatMap((unit) => unit.inactiveExitMs ?? []);
+const firstStartMs = (units: readonly UnitFacts[]): number | undefined => {
+  const startedUnits = units.filter((unit) => (unit.inactiveExitMs ?? 0) > 0);
+  const neverRestarted = startedUnits.filter((unit) => !wasDown(unit));
+  const times = (neverRestarted.length > 0 ? neverRestarted : startedUnits).flatMap(
+    (unit) => unit.inactiveExitMs ?? [],
+  );
   return times.length === 0 ? undefined : Math.min(...times);
 };
 
@@ -114,35 +117,42 @@ type UnitReading = {
   readonly unit: UnitFacts;
   readonly definition: Service | Step;
   /** The service has answered its health checks in the present run of its unit. */
-  readonly hasAnswered: boolean;
+  readonly hasResponded: boolean;
   readonly snapshot: NodeUnits;
   readonly nowMs: number;
   /** The last lines of the unit's journal. */
   readonly log: readonly LogLine[];
 };
 
+/** How long a start may take before it counts as late, ms. */
+const lateAfterMs = (definition: Service | Step): number =>
+  isStep(definition) ? stepLimitMs(definition) : 2 * definition.startMs;
+
+/** The state of a unit that is inactive or stopping. */
+const stateWhileDown = ({ unit, definition, snapshot }: UnitReading): BootState => {
+  if (hasStartJob(unit, snapshot)) return 'waiting';
+  if (isOnCall(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
+  return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
+};
+
 /** `startingMs` is the time since the unit's present start began. */
 const stateOf = (reading: UnitReading, startingMs: number | undefined): BootState => {
-  const { unit, definition, hasAnswered, snapshot } = reading;
+  const { unit, definition, hasResponded } = reading;
   const { type, startMs } = definition;
   if (loadFault(unit) !== undefined || isFailing(unit)) return 'failed';
   switch (phaseOf(unit)) {
     case 'running': {
       // Such a daemon is active as soon as it is executed, and is ready only when it answers.
-      const isWarmingUp = isActiveAtOnce(type) && !hasAnswered && (startingMs ?? Infinity) <= (startMs ?? 0);
+      const isWarmingUp = isActiveAtOnce(type) && !hasResponded && (startingMs ?? Infinity) <= (startMs ?? 0);
       return isWarmingUp ? 'starting' : 'done';
     }
     case 'reloading':
       return 'done';
     case 'starting':
-      return (startingMs ?? 0) > (isStep(definition) ? stepLimitMs(definition) : 2 * definition.startMs)
-        ? 'late'
-        : 'starting';
+      return (startingMs ?? 0) > lateAfterMs(definition) ? 'late' : 'starting';
     case 'inactive':
     case 'stopping':
-      if (hasStartJob(unit, snapshot)) return 'waiting';
-      if (isOnCall(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
-      return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
+      return stateWhileDown(reading);
     default:
       return 'unknown';
   }
@@ -150,11 +160,11 @@ const stateOf = (reading: UnitReading, startingMs: number | undefined): BootStat
 
 const doneText = (unit: UnitFacts, isBootStart: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
-  const took = elapsedMs === undefined ? '' : `took ${formatTook(elapsedMs)}`;
+  const durationText = elapsedMs === undefined ? '' : `took ${formatTook(elapsedMs)}`;
   if (skippedBy(unit) !== undefined) return 'not needed: its condition is not met';
-  const again =
-    restarts > 0 ? `after ${plural(restarts, 'restart')}` : isBootStart ? '' : 'restarted after the boot';
-  return [took, again].filter((part) => part !== '').join(' ');
+  const laterRestart = isBootStart ? '' : 'restarted after the boot';
+  const restartText = restarts > 0 ? `after ${plural(restarts, 'restart')}` : laterRestart;
+  return [durationText, restartText].filter((part) => part !== '').join(' ');
 };
 
 /** Describes the queued job. A type such as `restart` is named, because it comes from a person and not the boot. */
@@ -167,7 +177,7 @@ const queueText = (type: string | undefined): string => {
 /** `words` is an entry's full text. `detail` omits the state, for places that display the state separately. */
 type EntryText = Pick<BootEntry, 'words' | 'detail'>;
 
-const entryText = (words: string, detail = words): EntryText => ({ words, detail });
+const entryText = (text: string, detail = text): EntryText => ({ words: text, detail });
 
 const entryTextOf = (
   { unit, definition, snapshot, nowMs }: UnitReading,
@@ -223,8 +233,8 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
   );
   // The monotonic clock restarts at each boot, so the last backward jump marks the present boot.
   const firstOfBoot = lines.findLastIndex(({ atMs }, index) => atMs < (lines[index - 1]?.atMs ?? Infinity));
-  const earlier = lines.slice(firstOfBoot).filter(({ invocation }) => invocation !== unit.invocation);
-  const attempts = [...Map.groupBy(earlier, ({ invocation }) => invocation).values()].map((run) => ({
+  const earlierLines = lines.slice(firstOfBoot).filter(({ invocation }) => invocation !== unit.invocation);
+  const attempts = [...Map.groupBy(earlierLines, ({ invocation }) => invocation).values()].map((run) => ({
     beginMs: Math.max(0, run[0]?.atMs ?? 0),
     endMs: run.find(({ isFailure }) => isFailure)?.atMs ?? Infinity,
   }));
@@ -257,19 +267,16 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
     hasFinishedInBoot(reading, begunMs) ||
     !(isBootOver(snapshot) && wasDown(unit));
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
-  const isBegun = state !== 'waiting' && state !== 'left-behind' && isBootStart;
-  const beginMs = isBegun
+  const hasBootStartTime = state !== 'waiting' && state !== 'left-behind' && isBootStart;
+  const beginMs = hasBootStartTime
     ? (failedAttempts[0]?.beginMs ?? sinceBootMs(unit.inactiveExitMs, begunMs))
     : undefined;
   const upMs = isInactive(unit) ? unit.inactiveEnterMs : unit.activeEnterMs;
   const endMs = state === 'done' && isBootStart ? sinceBootMs(upMs, begunMs) : undefined;
   const tookMs = beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
-  const elapsedMs =
-    state === 'starting' || state === 'late'
-      ? startingMs
-      : isActiveAtOnce(definition.type)
-        ? undefined
-        : tookMs;
+  // A unit that is active as soon as it is executed does not report how long its start took.
+  const reportedTookMs = isActiveAtOnce(definition.type) ? undefined : tookMs;
+  const elapsedMs = state === 'starting' || state === 'late' ? startingMs : reportedTookMs;
   return {
     ...entryWithoutData(bootUnit),
     state,
@@ -300,22 +307,26 @@ const targetEntry = (
   boot: BootUnit,
   isDone: boolean,
   atMs: number | undefined,
-  words: string,
+  text: string,
 ): RawBootEntry => ({
   ...entryWithoutData(boot),
   state: isDone ? 'done' : 'waiting',
   beginMs: isDone ? atMs : undefined,
   endMs: isDone ? atMs : undefined,
-  ...entryText(isDone ? '' : words),
+  ...entryText(isDone ? '' : text),
 });
 
 /** The last entry, `ready`, is done when all others are done and systemd has nothing else to start. */
-const readReady = (boot: BootUnit, rawEntries: readonly RawBootEntry[], over: boolean): RawBootEntry => {
+const readReady = (
+  boot: BootUnit,
+  rawEntries: readonly RawBootEntry[],
+  isBootFinished: boolean,
+): RawBootEntry => {
   const areAllDone = rawEntries.every((raw) => raw.state === 'done');
   const ends = rawEntries.flatMap((raw) => raw.endMs ?? raw.beginMs ?? []);
   const endMs = ends.length === 0 ? undefined : Math.max(...ends);
-  const words = areAllDone ? 'waits for units that are not watched' : '';
-  return targetEntry(boot, areAllDone && over, endMs, words);
+  const text = areAllDone ? 'waits for units that are not watched' : '';
+  return targetEntry(boot, areAllDone && isBootFinished, endMs, text);
 };
 
 /**
@@ -329,15 +340,15 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
   if (snapshot === undefined)
     return { over: false, rawEntries: bootUnitList.map(entryWithoutData), begunMs: undefined };
   const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
-  const over = isBootOver(snapshot);
-  const begunMs = firstStart(bootUnitList.flatMap(({ unit }) => facts.get(unit) ?? []));
+  const isBootFinished = isBootOver(snapshot);
+  const begunMs = firstStartMs(bootUnitList.flatMap(({ unit }) => facts.get(unit) ?? []));
   const { ready } = topology.firstBoot;
   const rawEntries = bootUnitList.flatMap((bootUnit): RawBootEntry[] => {
     if (bootUnit.unit === ready.unit) return [];
     const { definition } = bootUnit;
     // All units of the boot are ordered after the targets at the start of the chain.
     if (definition === undefined) {
-      const isReached = begunMs !== undefined || over;
+      const isReached = begunMs !== undefined || isBootFinished;
       return [
         targetEntry(bootUnit, isReached, begunMs === undefined ? undefined : 0, 'waits for the network'),
       ];
@@ -349,18 +360,18 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
     // A node may have removed or masked the steps that it no longer needs, and no boot waits for a timer's job.
     if (isStep(definition) ? isRemoved(unit) : isRecurring(unit)) return [];
     const wasHealthy = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
-    const hasAnswered = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
+    const hasResponded = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
     const log = logLinesOn(cluster, node.name, unit.unit);
     return [
-      readUnit(bootUnit, { unit, definition, hasAnswered, snapshot, nowMs: cluster.atMs, log }, begunMs),
+      readUnit(bootUnit, { unit, definition, hasResponded, snapshot, nowMs: cluster.atMs, log }, begunMs),
     ];
   });
   const readyUnit = bootUnitList.find((bootUnit) => bootUnit.unit === ready.unit);
-  const readyEntry = readyUnit === undefined ? [] : [readReady(readyUnit, rawEntries, over)];
+  const readyEntry = readyUnit === undefined ? [] : [readReady(readyUnit, rawEntries, isBootFinished)];
   const chain = rawEntries.filter((raw) => raw.inChain);
   return {
-    over,
+    over: isBootFinished,
     begunMs,
-    rawEntries: [...chain, ...readyEntry, ...rawEntries.filter((one) => !one.inChain)],
+    rawEntries: [...chain, ...readyEntry, ...rawEntries.filter((raw) => !raw.inChain)],
   };
 };

@@ -10,7 +10,7 @@ import type { RawBootEntry } from './entries.ts';
 import type { BootEntry } from './model.ts';
 
 /** The assumed start time of a unit that has no expected one, and the time left for a unit that is overdue, ms. */
-const QUICK_MS = 1000;
+const DEFAULT_START_MS = 1000;
 
 export type Forecast = {
   /** Time from now until the entry can start; 0 if it has started. */
@@ -33,10 +33,10 @@ type Edges = {
   readonly needs: readonly UnitName[];
 };
 
-const edgesOf = (topology: Topology, entry: RawBootEntry, all: readonly RawBootEntry[]): Edges => {
+const edgesOf = (topology: Topology, entry: RawBootEntry, entries: readonly RawBootEntry[]): Edges => {
   const { ready } = topology.firstBoot;
   if (entry.unit === ready.unit) {
-    return { after: [], needs: all.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
+    return { after: [], needs: entries.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
   }
   const definition = ownerOfUnit(topology, entry.unit);
   if (definition === undefined) return { after: [], needs: [] };
@@ -52,10 +52,37 @@ const edgesOf = (topology: Topology, entry: RawBootEntry, all: readonly RawBootE
 };
 
 /** The time that an entry still needs by itself, if it is not done. */
-const remainingOwnMs = ({ state, isQueued, expectedMs, elapsedMs = 0 }: RawBootEntry): number => {
-  if (state === 'starting' || state === 'late') return Math.max((expectedMs ?? 0) - elapsedMs, QUICK_MS);
+const remainingStartMs = ({ state, isQueued, expectedMs, elapsedMs = 0 }: RawBootEntry): number => {
+  if (state === 'starting' || state === 'late')
+    return Math.max((expectedMs ?? 0) - elapsedMs, DEFAULT_START_MS);
   const willStart = isQueued && (state === 'waiting' || state === 'unknown');
-  return willStart ? (expectedMs ?? QUICK_MS) : Number.POSITIVE_INFINITY;
+  return willStart ? (expectedMs ?? DEFAULT_START_MS) : Number.POSITIVE_INFINITY;
+};
+
+const hasBegun = ({ state }: RawBootEntry): boolean =>
+  state === 'starting' || state === 'late' || state === 'failed';
+
+/** Forecasts an unfinished entry, given the slowest forecast among its `after` edges and among its `needs` edges. */
+const forecastAfter = (
+  topology: Topology,
+  entry: RawBootEntry,
+  slowestPredecessor: Forecast | undefined,
+  slowestNeed: Forecast | undefined,
+): Forecast => {
+  const startableInMs = slowestPredecessor?.releasesInMs ?? 0;
+  const unblockedInMs = Math.max(startableInMs, slowestNeed?.endsInMs ?? 0);
+  const isHeldByNeed = slowestNeed !== undefined && slowestNeed.endsInMs > startableInMs;
+  const slowest = isHeldByNeed ? slowestNeed : slowestPredecessor;
+  const holder = hasBegun(entry) ? entry : (slowest?.holder ?? entry);
+  // The entry `ready` only marks the end of the boot, and takes no time itself.
+  if (entry.unit === topology.firstBoot.ready.unit)
+    return { beginsInMs: unblockedInMs, endsInMs: unblockedInMs, releasesInMs: unblockedInMs, holder };
+
+  const endsInMs = unblockedInMs + remainingStartMs(entry);
+  const activeInMs = entry.isActiveAtOnce && Number.isFinite(endsInMs) ? startableInMs : endsInMs;
+  // systemd does not wait for a unit that it will not start.
+  const isIdle = entry.state === 'left-behind' || (entry.state === 'waiting' && !entry.isQueued);
+  return { beginsInMs: startableInMs, endsInMs, releasesInMs: isIdle ? 0 : activeInMs, holder };
 };
 
 /** The forecast of every entry of one node. Always ends: a dependency that closes a cycle is not followed. */
@@ -65,21 +92,24 @@ export const forecastOf = (
 ): Map<UnitName, Forecast> => {
   const byUnit = new Map(rawEntries.map((entry) => [entry.unit, entry]));
   const forecasts = new Map<UnitName, Forecast>();
-  const entered = new Set<UnitName>();
+  const visitedUnits = new Set<UnitName>();
 
-  const longest = (units: readonly UnitName[], when: 'endsInMs' | 'releasesInMs'): Forecast | undefined => {
-    let worst: Forecast | undefined;
+  const slowestOf = (
+    units: readonly UnitName[],
+    timeField: 'endsInMs' | 'releasesInMs',
+  ): Forecast | undefined => {
+    let slowest: Forecast | undefined;
     for (const unit of units) {
       const entry = byUnit.get(unit);
       const forecast = entry === undefined || entry.state === 'done' ? undefined : visit(entry);
-      if (forecast !== undefined && forecast[when] > (worst?.[when] ?? 0)) worst = forecast;
+      if (forecast !== undefined && forecast[timeField] > (slowest?.[timeField] ?? 0)) slowest = forecast;
     }
-    return worst;
+    return slowest;
   };
 
   const visit = (entry: RawBootEntry): Forecast | undefined => {
-    if (!entered.has(entry.unit)) {
-      entered.add(entry.unit);
+    if (!visitedUnits.has(entry.unit)) {
+      visitedUnits.add(entry.unit);
       forecasts.set(entry.unit, forecastFor(entry));
     }
     return forecasts.get(entry.unit);
@@ -88,21 +118,9 @@ export const forecastOf = (
   const forecastFor = (entry: RawBootEntry): Forecast => {
     if (entry.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, holder: entry };
     const { after, needs } = edgesOf(topology, entry, rawEntries);
-    const hasBegun = entry.state === 'starting' || entry.state === 'late' || entry.state === 'failed';
-    const slowestPredecessor = hasBegun ? undefined : longest(after, 'releasesInMs');
-    const slowestNeed = longest(needs, 'endsInMs');
-    const startableInMs = slowestPredecessor?.releasesInMs ?? 0;
-    const unblockedInMs = Math.max(startableInMs, slowestNeed?.endsInMs ?? 0);
-    const isHeldByNeed = slowestNeed !== undefined && slowestNeed.endsInMs > startableInMs;
-    const holder = hasBegun ? entry : ((isHeldByNeed ? slowestNeed : slowestPredecessor)?.holder ?? entry);
-    const isReady = entry.unit === topology.firstBoot.ready.unit;
-    const beginsInMs = isReady ? unblockedInMs : startableInMs;
-    const endsInMs = isReady ? unblockedInMs : unblockedInMs + remainingOwnMs(entry);
-    // systemd does not wait for a unit that it will not start.
-    const isIdle = entry.state === 'left-behind' || (entry.state === 'waiting' && !entry.isQueued);
-    const isReleased = entry.isActiveAtOnce && Number.isFinite(endsInMs);
-    const releasesInMs = isIdle && !isReady ? 0 : isReleased ? beginsInMs : endsInMs;
-    return { beginsInMs, endsInMs, releasesInMs, holder };
+    const slowestPredecessor = hasBegun(entry) ? undefined : slowestOf(after, 'releasesInMs');
+    const slowestNeed = slowestOf(needs, 'endsInMs');
+    return forecastAfter(topology, entry, slowestPredecessor, slowestNeed);
   };
 
   for (const entry of rawEntries) visit(entry);
@@ -130,7 +148,7 @@ export const buildEntries = (
     const forecast = forecasts.get(unit);
     const holder = forecast?.holder ?? entry;
     const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
-    const waits = `waits for ${holder.name}: ${holder.words}`;
+    const waitText = `waits for ${holder.name}: ${holder.words}`;
     // Nobody knows when a failure will be fixed, so the entries that wait for it get no expected times.
     const isPending = state === 'waiting' || state === 'starting' || state === 'late';
     const isExpected = isPending && forecast !== undefined && Number.isFinite(forecast.endsInMs);
@@ -138,6 +156,6 @@ export const buildEntries = (
       ...fields,
       ...(isExpected && elapsedMs !== undefined && { expected: expectedSpan(entry, forecast, elapsedMs) }),
       waitsFor: isHeld ? holder.name : undefined,
-      ...(isHeld && holder.words !== '' && { words: waits, detail: waits }),
+      ...(isHeld && holder.words !== '' && { words: waitText, detail: waitText }),
     };
   });

@@ -15,9 +15,9 @@ import { buildEntries, forecastOf } from './forecast.ts';
 import type { BootEntry, BootPhase, BootProgress, Holder, NodeBoot } from './model.ts';
 
 /** Nodes that are ready within this time of each other count as equally fast. */
-const SAME_MS = 1000;
+const TIE_MS = 1000;
 /** Nodes that started within this time of the newest one belong to the same boot. */
-const ONE_BOOT_MS = 10 * 60_000;
+const SAME_BOOT_MS = 10 * 60_000;
 const LONG_AGO_MS = 60 * 60_000;
 
 type SingleNodeBoot = Omit<NodeBoot, 'earlier' | 'last' | 'readyAfterMs'>;
@@ -32,25 +32,23 @@ const bootOn = (node: ClusterNode, cluster: Cluster): SingleNodeBoot => {
   const entries = buildEntries(rawEntries, forecasts, elapsedMs);
   const ready = entries.find((entry) => entry.unit === topology.firstBoot.ready.unit);
   const forecast = ready === undefined ? undefined : forecasts.get(ready.unit);
-  const at =
+  const blockingEntry =
     ready?.state === 'done' ? undefined : entries.find((entry) => entry.unit === forecast?.holder.unit);
   const isKnown = entries.every((entry) => entry.state !== 'unknown');
   const remainingMs = isKnown && Number.isFinite(forecast?.endsInMs) ? forecast?.endsInMs : undefined;
   // Computed on our clock from the node's monotonic time: the node's wall clock may be wrong.
   const begunAtMs = elapsedMs === undefined ? undefined : nowMs - elapsedMs;
-  const readyAtMs =
-    begunAtMs === undefined || remainingMs === undefined
-      ? undefined
-      : ready?.state === 'done'
-        ? begunAtMs + (ready.endMs ?? 0)
-        : nowMs + remainingMs;
+  let readyAtMs: number | undefined;
+  if (begunAtMs !== undefined && remainingMs !== undefined) {
+    readyAtMs = ready?.state === 'done' ? begunAtMs + (ready.endMs ?? 0) : nowMs + remainingMs;
+  }
   return {
     node: node.name,
     seen: snapshot !== undefined,
     over,
     entries,
     done: entries.filter((entry) => entry.state === 'done').length,
-    at,
+    at: blockingEntry,
     elapsedMs,
     remainingMs,
     begunAtMs,
@@ -61,15 +59,15 @@ const bootOn = (node: ClusterNode, cluster: Cluster): SingleNodeBoot => {
 
 /** Compares the nodes: which belong to the newest boot, and which is the last. */
 const compareNodes = (boots: readonly SingleNodeBoot[]): NodeBoot[] => {
-  const newest = Math.max(...boots.map((boot) => boot.begunAtMs ?? -Infinity));
+  const newestBootMs = Math.max(...boots.map((boot) => boot.begunAtMs ?? -Infinity));
   const isEarlier = ({ begunAtMs }: SingleNodeBoot): boolean =>
-    begunAtMs !== undefined && begunAtMs < newest - ONE_BOOT_MS;
+    begunAtMs !== undefined && begunAtMs < newestBootMs - SAME_BOOT_MS;
   const ofNewestBoot = boots.filter((boot) => boot.readyAtMs !== undefined && !isEarlier(boot));
-  const ordered = ofNewestBoot.toSorted((a, b) => (b.readyAtMs ?? 0) - (a.readyAtMs ?? 0));
-  const marginMs = (ordered[0]?.readyAtMs ?? 0) - (ordered[1]?.readyAtMs ?? Infinity);
+  const lastReadyFirst = ofNewestBoot.toSorted((a, b) => (b.readyAtMs ?? 0) - (a.readyAtMs ?? 0));
+  const marginMs = (lastReadyFirst[0]?.readyAtMs ?? 0) - (lastReadyFirst[1]?.readyAtMs ?? Infinity);
   // While an entry fails, it is not known which node will be the last.
   const isAllKnown = boots.every((boot) => !boot.seen || isEarlier(boot) || boot.readyAtMs !== undefined);
-  const last = isAllKnown && marginMs >= SAME_MS ? ordered[0] : undefined;
+  const last = isAllKnown && marginMs >= TIE_MS ? lastReadyFirst[0] : undefined;
   const firstMs = Math.min(...boots.flatMap((boot) => (isEarlier(boot) ? [] : (boot.begunAtMs ?? []))));
   return boots.map((boot) => ({
     ...boot,
@@ -80,11 +78,11 @@ const compareNodes = (boots: readonly SingleNodeBoot[]): NodeBoot[] => {
 };
 
 /** A node without a snapshot will still get one, unless ssh does not reach it. */
-const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean =>
+const expectsSnapshot = (node: ClusterNode, facts: ClusterFacts): boolean =>
   node.ssh !== undefined && sshFailureOf(facts.links.get(node.name)) === undefined;
 
 /** The entry that holds up the cluster: a stuck one, else the one on the longest path, else one without data. */
-const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
+const clusterBlockerOf = (nodes: readonly NodeBoot[]): Holder | undefined => {
   const [stuck] = ['failed', 'left-behind'].flatMap((state) => nodes.filter(({ at }) => at?.state === state));
   const [slowest] = nodes
     .filter((node) => node.at !== undefined && node.remainingMs !== undefined)
@@ -96,29 +94,30 @@ const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
 };
 
 const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined => {
-  const seen = nodes.filter((node) => node.seen);
-  if (seen.length === 0 || seen.some((node) => node.remainingMs === undefined)) return undefined;
+  const observedNodes = nodes.filter((node) => node.seen);
+  if (observedNodes.length === 0 || observedNodes.some((node) => node.remainingMs === undefined))
+    return undefined;
   const mayHang = ({ name, state }: BootEntry) => state === 'late' && stepByName(cluster.topology, name);
-  if (seen.some(({ entries }) => entries.some(mayHang))) return undefined;
-  const etaMs = Math.max(...seen.map((node) => node.remainingMs ?? 0));
-  const unseen = new Set(nodes.flatMap(({ node, seen }) => (seen ? [] : [node])));
+  if (observedNodes.some(({ entries }) => entries.some(mayHang))) return undefined;
+  const etaMs = Math.max(...observedNodes.map((node) => node.remainingMs ?? 0));
+  const nodesWithoutSnapshot = new Set(nodes.flatMap(({ node, seen }) => (seen ? [] : [node])));
   const expectedNodes = cluster.inventory.nodes.filter(
-    (node) => unseen.has(node.name) && isExpected(node, cluster.facts),
+    (node) => nodesWithoutSnapshot.has(node.name) && expectsSnapshot(node, cluster.facts),
   );
   const fullBootsMs = expectedNodes.map((node) => {
     const topology = topologyOn(cluster.topology, node);
     const { rawEntries } = readNode(cluster, node);
     return forecastOf(topology, rawEntries).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
   });
-  const isSeenReady = seen.every((node) => node.done === node.entries.length);
+  const areObservedNodesReady = observedNodes.every((node) => node.done === node.entries.length);
   // When all known nodes are ready, there is no estimate for a node that has not appeared yet.
-  return isSeenReady ? undefined : Math.max(etaMs, ...fullBootsMs);
+  return areObservedNodesReady ? undefined : Math.max(etaMs, ...fullBootsMs);
 };
 
 const bootPhase = (nodes: readonly NodeBoot[]): BootPhase => {
-  const seen = nodes.filter((node) => node.seen);
-  if (seen.length === 0) return 'unseen';
-  if (seen.some((node) => !node.over)) return 'booting';
+  const observedNodes = nodes.filter((node) => node.seen);
+  if (observedNodes.length === 0) return 'unseen';
+  if (observedNodes.some((node) => !node.over)) return 'booting';
   return nodes.every((node) => node.done === node.entries.length) ? 'ready' : 'unfinished';
 };
 
@@ -134,8 +133,8 @@ const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =
   });
 
 const totalDurationMs = (nodes: readonly NodeBoot[]): number | undefined => {
-  const begun = nodes.filter((node) => !node.earlier && node.begunAtMs !== undefined);
-  const totalMs = Math.max(...begun.map((node) => node.readyAfterMs ?? Infinity));
+  const startedNodes = nodes.filter((node) => !node.earlier && node.begunAtMs !== undefined);
+  const totalMs = Math.max(...startedNodes.map((node) => node.readyAfterMs ?? Infinity));
   return Number.isFinite(totalMs) ? Math.max(0, totalMs) : undefined;
 };
 
@@ -160,8 +159,8 @@ const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] =>
  * that holds up the cluster is never a finished one.
  */
 export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): BootProgress => {
-  const selected = cluster.inventory.nodes.filter(({ name }) => only?.includes(name) ?? true);
-  const nodes = compareNodes(selected.map((node) => bootOn(node, cluster)));
+  const selectedNodes = cluster.inventory.nodes.filter(({ name }) => only?.includes(name) ?? true);
+  const nodes = compareNodes(selectedNodes.map((node) => bootOn(node, cluster)));
   const phase = bootPhase(nodes);
   const isInProgress = phase === 'booting' || phase === 'unfinished';
   return {
@@ -171,7 +170,7 @@ export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): Boot
     total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
     past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, cluster),
     etaMs: isInProgress ? etaOf(nodes, cluster) : undefined,
-    heldBy: isInProgress ? heldBy(nodes) : undefined,
+    heldBy: isInProgress ? clusterBlockerOf(nodes) : undefined,
     tookMs: phase === 'ready' ? totalDurationMs(nodes) : undefined,
     slowest: slowestOf(nodes),
   };

@@ -1,7 +1,7 @@
 /**
- * Groups the faults of a fleet (a large cluster that is judged from Prometheus) into causes, each with one sentence for
- * the headline. Faults of one kind form a cause per node group, such as a rack, if they affect much of that group; the
- * scattered rest forms one more. Faults that a failed dependency or node explains are left out. Pure.
+ * Groups the faults of a fleet (a large cluster that is evaluated from Prometheus) into causes, each with one sentence
+ * for the headline. Faults of one kind form a cause per node group, such as a rack, if they affect much of that group;
+ * the scattered rest forms one more. Faults that a failed dependency or node explains are left out. Pure.
  */
 
 import { groupsOf } from '../../model/pick.ts';
@@ -30,16 +30,16 @@ const placeText = (places: readonly Place[], sizeOf: (group: string) => number, 
   if (nodes.length === count && count <= 3) return sentenceList(nodes);
   const groups = [...new Set(places.map(({ group }) => group))];
   const [group = ''] = groups;
-  const inGroups = groups.reduce((sum, one) => sum + sizeOf(one), 0);
-  const size = Math.max(count, inGroups);
-  const all = isFirst ? asSentence(allNodes(size)) : allNodes(size);
-  const which = count === size ? all : `${count} of ${plural(size, 'node')}`;
+  const nodesInGroups = groups.reduce((sum, name) => sum + sizeOf(name), 0);
+  const size = Math.max(count, nodesInGroups);
+  const allNodesText = isFirst ? asSentence(allNodes(size)) : allNodes(size);
+  const nodesText = count === size ? allNodesText : `${count} of ${plural(size, 'node')}`;
   if (groups.length > 1) {
     return count === size
-      ? `${which} of ${groups.length} groups`
+      ? `${nodesText} of ${groups.length} groups`
       : `${plural(count, 'node')} in ${groups.length} groups`;
   }
-  return group === '' ? which : `${which} of ${group}`;
+  return group === '' ? nodesText : `${nodesText} of ${group}`;
 };
 
 /** If more groups than this have the same fault, its cause is larger than a group, and they are reported together. */
@@ -51,13 +51,15 @@ const partitionByGroup = <P extends Place>(
   sizeOf: (group: string) => number,
 ): readonly (readonly P[])[] => {
   const groups = [...Map.groupBy(places, ({ group }) => group)];
-  const isShared = ([group, members]: (typeof groups)[number]): boolean =>
+  const isWidelyAffected = ([group, members]: (typeof groups)[number]): boolean =>
     countOf(members) >= Math.max(GROUP_MIN_NODES, GROUP_SHARE * sizeOf(group));
-  const shared = groups.filter(isShared).map(([, members]) => members);
-  const rest = groups.filter((one) => !isShared(one)).flatMap(([, members]) => members);
+  const widespreadFaults = groups.filter(isWidelyAffected).map(([, members]) => members);
+  const scatteredFaults = groups
+    .filter((entry) => !isWidelyAffected(entry))
+    .flatMap(([, members]) => members);
   return [
-    ...(shared.length > MAX_SEPARATE_GROUPS ? [shared.flat()] : shared),
-    ...(rest.length === 0 ? [] : [rest]),
+    ...(widespreadFaults.length > MAX_SEPARATE_GROUPS ? [widespreadFaults.flat()] : widespreadFaults),
+    ...(scatteredFaults.length === 0 ? [] : [scatteredFaults]),
   ];
 };
 
@@ -70,28 +72,28 @@ const serviceCauses = (
   sizeOf: (service: ServiceName, group: string) => number,
 ): readonly FleetCause[] => {
   const rootFaults = faults.filter(({ kind }) => !NODE_LEVEL_KINDS.includes(kind));
-  const alike = groupsOf(rootFaults, ({ service, kind }) => `${service} ${kind}`).flatMap((same) =>
-    partitionByGroup(same, (group) => sizeOf(same[0].service, group)),
+  const faultSets = groupsOf(rootFaults, ({ service, kind }) => `${service} ${kind}`).flatMap((faultSet) =>
+    partitionByGroup(faultSet, (group) => sizeOf(faultSet[0].service, group)),
   );
   // Services that have the same fault on the same nodes share its cause.
-  const shared = groupsOf(alike, (same) =>
-    [same[0]?.kind, ...same.map(({ group, node = '' }) => `${group} ${node}`).toSorted()].join(),
+  const setsByCause = groupsOf(faultSets, (faultSet) =>
+    [faultSet[0]?.kind, ...faultSet.map(({ group, node = '' }) => `${group} ${node}`).toSorted()].join(),
   );
-  return shared.flatMap((together): FleetCause | [] => {
-    const [first] = together;
-    const [fault] = first;
+  return setsByCause.flatMap((setsOfCause): FleetCause | [] => {
+    const [firstSet] = setsOfCause;
+    const [fault] = firstSet;
     if (fault === undefined) return [];
-    const names = together.flatMap((same) => same[0]?.service ?? []);
+    const names = setsOfCause.flatMap((faultSet) => faultSet[0]?.service ?? []);
     const titles = topology.services.flatMap(({ name, title }) => (names.includes(name) ? [title] : []));
-    const place = placeText(first, (group) => sizeOf(fault.service, group));
+    const place = placeText(firstSet, (group) => sizeOf(fault.service, group));
     const sentence = `${servicesText(titles, fault.kind)} on ${place}.`;
-    return { sentence, verdict: FAULT_KINDS[fault.kind].verdict, count: countOf(first), services: names };
+    return { sentence, verdict: FAULT_KINDS[fault.kind].verdict, count: countOf(firstSet), services: names };
   });
 };
 
 const nodeCauses = (faults: readonly NodeFault[], sizeOf: (group: string) => number): readonly FleetCause[] =>
-  [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, same]) =>
-    partitionByGroup(same, sizeOf).map((places): FleetCause => {
+  [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, faultsOfKind]) =>
+    partitionByGroup(faultsOfKind, sizeOf).map((places): FleetCause => {
       const count = countOf(places);
       return {
         sentence: `${placeText(places, sizeOf, true)} ${NODE_FAULT_KINDS[kind][count === 1 ? 'one' : 'many']}.`,
@@ -102,7 +104,7 @@ const nodeCauses = (faults: readonly NodeFault[], sizeOf: (group: string) => num
     }),
   );
 
-const RANK = { down: 0, starting: 1, unknown: 2 } as const;
+const SEVERITY_RANK = { down: 0, starting: 1, unknown: 2 } as const;
 
 /** The causes, ordered by severity and then by the number of affected nodes. `sizes` gives the size of each group. */
 export const fleetCauses = (
@@ -113,13 +115,13 @@ export const fleetCauses = (
 ): readonly FleetCause[] => {
   const sizeOf = (service: ServiceName, group: string): number =>
     sizes.services.find(({ name }) => name === service)?.byGroup.get(group)?.total ?? 0;
-  const explained = explainedFaults(topology, faults, sizes.services);
+  const symptoms = explainedFaults(topology, faults, sizes.services);
   return [
     ...nodeCauses(nodeFaults, (group) => sizes.nodes.get(group) ?? 0),
     ...serviceCauses(
-      faults.filter((fault) => !explained.has(fault)),
+      faults.filter((fault) => !symptoms.has(fault)),
       topology,
       sizeOf,
     ),
-  ].toSorted((one, other) => RANK[one.verdict] - RANK[other.verdict] || other.count - one.count);
+  ].toSorted((a, b) => SEVERITY_RANK[a.verdict] - SEVERITY_RANK[b.verdict] || b.count - a.count);
 };

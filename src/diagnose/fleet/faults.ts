@@ -14,30 +14,37 @@ import { countOf, FAULT_KINDS, placeOf, probedNode, probedService } from './mode
 export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {
   const { labels, answers } = input;
   const nodesIn = (probes: readonly Sample[]) => new Set(probes.map((sample) => probedNode(sample, labels)));
-  const [failing, answering] = [nodesIn(answers.failedProbeList), nodesIn(answers.answeringProbeList)];
+  const [failingNodes, respondingNodes] = [
+    nodesIn(answers.failedProbeList),
+    nodesIn(answers.answeringProbeList),
+  ];
   /** The nodes of a group on which the same service fails its probe; only known while nodes are counted. */
-  const failingIn = (group: string): number => {
+  const failingCountIn = (group: string): number => {
     const places = answers.failedProbeList.map((sample) => placeOf(sample, input));
     return Math.max(0, ...places.filter((place) => place.group === group).map(({ count }) => count));
   };
-  const silent = answers.silentNodeList.map((sample): NodeFault => {
+  const exporterFaults = answers.silentNodeList.map((sample): NodeFault => {
     const place = placeOf(sample, input);
     // A dead exporter alone does not prove that its node is down. The node's probes must fail, too.
     const isSilent =
       place.node === undefined
-        ? answers.isCounted && failingIn(place.group) >= place.count
-        : failing.has(place.node) && !answering.has(place.node);
+        ? answers.isCounted && failingCountIn(place.group) >= place.count
+        : failingNodes.has(place.node) && !respondingNodes.has(place.node);
     return { ...place, kind: isSilent ? 'silent' : 'exporter' };
   });
-  const known = new Set(silent.map(({ node }) => node));
-  const others = (samples: readonly Sample[], kind: NodeFault['kind']): readonly NodeFault[] =>
+  const reportedNodes = new Set(exporterFaults.map(({ node }) => node));
+  const furtherFaults = (samples: readonly Sample[], kind: NodeFault['kind']): readonly NodeFault[] =>
     samples
       .map((sample) => ({ ...placeOf(sample, input), kind }))
-      .filter(({ node }) => node === undefined || !known.has(node));
-  return [...silent, ...others(answers.lostNodeList, 'lost'), ...others(answers.staleNodeList, 'stale')];
+      .filter(({ node }) => node === undefined || !reportedNodes.has(node));
+  return [
+    ...exporterFaults,
+    ...furtherFaults(answers.lostNodeList, 'lost'),
+    ...furtherFaults(answers.staleNodeList, 'stale'),
+  ];
 };
 
-const BY_PHASE: Readonly<Partial<Record<UnitPhase, FaultKind>>> = {
+const FAULT_BY_PHASE: Readonly<Partial<Record<UnitPhase, FaultKind>>> = {
   failed: 'failed',
   inactive: 'stopped',
   starting: 'starting',
@@ -52,21 +59,21 @@ const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind):
 
 /** Collects faults. The first one per service and node wins, but a failing probe replaces an unknown state. */
 const createFaultList = () => {
-  const found = new Map<string, Fault>();
+  const faultsByKey = new Map<string, Fault>();
   return {
-    all: (): readonly Fault[] => [...found.values()],
+    all: (): readonly Fault[] => [...faultsByKey.values()],
     /** Counted faults of the same service, group and kind are added up. */
     add: (service: ServiceName, place: Place, kind: FaultKind | undefined): void => {
       if (kind === undefined || place.count === 0) return;
       const key = `${service} ${place.node ?? `${place.group} ${kind}`}`;
-      const before = found.get(key);
+      const existing = faultsByKey.get(key);
       if (place.node === undefined) {
-        found.set(key, { service, ...place, kind, count: place.count + (before?.count ?? 0) });
+        faultsByKey.set(key, { service, ...place, kind, count: place.count + (existing?.count ?? 0) });
       } else if (
-        before === undefined ||
-        (FAULT_KINDS[before.kind].verdict === 'unknown' && kind === 'no-answer')
+        existing === undefined ||
+        (FAULT_KINDS[existing.kind].verdict === 'unknown' && kind === 'no-answer')
       ) {
-        found.set(key, { service, ...place, kind });
+        faultsByKey.set(key, { service, ...place, kind });
       }
     },
   };
@@ -75,47 +82,50 @@ type FaultList = ReturnType<typeof createFaultList>;
 
 /** Returns a function that gives the fault of a unit that is not active: `inactive` if its state was not queried. */
 const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
-  const keyOf = ({ labels: { name, ...rest } }: Sample): string => `${name} ${rest[labels.node]}`;
+  const keyOf = ({ labels: { name, ...otherLabels } }: Sample): string =>
+    `${name} ${otherLabels[labels.node]}`;
   const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state]));
   return (sample) => {
     const node = sample.labels[labels.node];
     // A reloading unit has no sample in `states`, and so has no fault.
     return node === undefined || !answers.asked.has(node)
       ? 'inactive'
-      : BY_PHASE[phaseOf({ active: states.get(keyOf(sample)) })];
+      : FAULT_BY_PHASE[phaseOf({ active: states.get(keyOf(sample)) })];
   };
 };
 
 /** Adds a counted group's missing units. Each faulty node of the group is assumed to explain one of them. */
-const addMissing = (
-  found: FaultList,
+const addMissingUnits = (
+  faultList: FaultList,
   service: ServiceName,
   place: Place,
   faultyNodes: readonly NodeFault[],
 ): void => {
   const inGroup = faultyNodes.filter(({ group }) => group === place.group);
-  const silent = Math.min(place.count, countOf(inGroup.filter(({ kind }) => kind === 'silent')));
-  const withoutData = Math.min(
-    place.count - silent,
+  const silentCount = Math.min(place.count, countOf(inGroup.filter(({ kind }) => kind === 'silent')));
+  const noDataCount = Math.min(
+    place.count - silentCount,
     countOf(inGroup.filter(({ kind }) => kind !== 'silent')),
   );
-  found.add(service, { ...place, count: silent }, 'no-node');
-  found.add(service, { ...place, count: withoutData }, 'no-data');
-  found.add(service, { ...place, count: place.count - silent - withoutData }, 'unreported');
+  faultList.add(service, { ...place, count: silentCount }, 'no-node');
+  faultList.add(service, { ...place, count: noDataCount }, 'no-data');
+  faultList.add(service, { ...place, count: place.count - silentCount - noDataCount }, 'unreported');
 };
 
 /** Adds a counted group's probe faults, less the nodes that already have a fault of this service. */
-const addFailing = (found: FaultList, service: ServiceName, place: Place, kind: FaultKind): void => {
-  const same = found.all().filter((one) => one.service === service && one.group === place.group);
-  found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, kind);
+const addProbeFaults = (faultList: FaultList, service: ServiceName, place: Place, kind: FaultKind): void => {
+  const existingFaults = faultList
+    .all()
+    .filter((fault) => fault.service === service && fault.group === place.group);
+  faultList.add(service, { ...place, count: Math.max(0, place.count - countOf(existingFaults)) }, kind);
 };
 
 /** The faults of all services. A unit's state takes precedence over the result of its probe. */
 export const serviceFaults = (input: FleetInput, faultyNodes: readonly NodeFault[]): readonly Fault[] => {
   const { topology, labels, answers } = input;
-  const found = createFaultList();
+  const faultList = createFaultList();
   const stateOf = stateReader(input);
-  const onNode = new Map<NodeName | undefined, NodeFault['kind']>(
+  const faultByNode = new Map<NodeName | undefined, NodeFault['kind']>(
     faultyNodes.flatMap(({ node, kind }) => (node === undefined ? [] : [[node, kind]])),
   );
   const withServices = (samples: readonly Sample[]) =>
@@ -123,13 +133,14 @@ export const serviceFaults = (input: FleetInput, faultyNodes: readonly NodeFault
       const service = topology.services.find(({ unit }) => unit === sample.labels.name)?.name;
       return service === undefined ? [] : [{ service, sample, place: placeOf(sample, input) }];
     });
-  for (const { service, place } of withServices(answers.staleUnitList)) found.add(service, place, 'stale');
+  for (const { service, place } of withServices(answers.staleUnitList))
+    faultList.add(service, place, 'stale');
   for (const { service, place, sample } of withServices(answers.inactiveUnitList)) {
-    found.add(service, place, stateOf(sample));
+    faultList.add(service, place, stateOf(sample));
   }
   for (const { service, place } of withServices(answers.lostUnitList)) {
-    if (place.node === undefined) addMissing(found, service, place, faultyNodes);
-    else found.add(service, place, kindOnNode(onNode.get(place.node), 'unreported'));
+    if (place.node === undefined) addMissingUnits(faultList, service, place, faultyNodes);
+    else faultList.add(service, place, kindOnNode(faultByNode.get(place.node), 'unreported'));
   }
   const probes = [
     ...answers.failedProbeList.map((sample) => [sample, 'no-answer'] as const),
@@ -141,13 +152,13 @@ export const serviceFaults = (input: FleetInput, faultyNodes: readonly NodeFault
     const place = placeOf(sample, input);
     const node = probedNode(sample, labels);
     if (answers.isCounted || node === undefined) {
-      addFailing(found, service, place, probeFault);
+      addProbeFaults(faultList, service, place, probeFault);
       continue;
     }
-    const fault = onNode.get(node);
+    const fault = faultByNode.get(node);
     // A dead exporter does not explain why a service does not answer.
     const kind = kindOnNode(fault === 'exporter' ? undefined : fault, probeFault);
-    found.add(service, { group: place.group, node, count: 1 }, kind);
+    faultList.add(service, { group: place.group, node, count: 1 }, kind);
   }
-  return found.all();
+  return faultList.all();
 };

@@ -1,6 +1,8 @@
 /**
- * Passes the faults that Prometheus reports through the ordinary diagnosis. A fleet is too large for that as a whole,
- * so each distinct set of faults on a node is evaluated once, beside one node that stands for all others. Pure.
+ * Separates causes from symptoms in a fleet (a cluster too large to poll over ssh), by passing the faults that
+ * Prometheus reports through the ordinary diagnosis. A fleet is too large for that as a whole. Each distinct set of
+ * faults on a node is therefore evaluated once, in a made-up cluster of two nodes: the faulty one, and one that stands
+ * for all others. Pure.
  */
 
 import { emptyFacts, observe } from '../../facts/fold-facts.ts';
@@ -62,8 +64,11 @@ const probeResult = (fault: FaultKind | undefined): ProbeResult => {
     : { ...timing, ok: true, answer: { kind: 'tcp' } };
 };
 
-const evaluate = (topology: Topology, byNode: ReadonlyMap<NodeName, ServiceFaults>): Cluster => {
-  const nodes = [...byNode].map(([name, faults]) => ({
+const evaluateModelCluster = (
+  topology: Topology,
+  faultsByNode: ReadonlyMap<NodeName, ServiceFaults>,
+): Cluster => {
+  const nodes = [...faultsByNode].map(([name, faults]) => ({
     name,
     address: name,
     services: [...faults.keys()],
@@ -76,10 +81,10 @@ const evaluate = (topology: Topology, byNode: ReadonlyMap<NodeName, ServiceFault
     ({ id, node, service }): Observation => ({
       kind: 'probe',
       check: id,
-      result: probeResult(byNode.get(node)?.get(service)),
+      result: probeResult(faultsByNode.get(node)?.get(service)),
     }),
   );
-  const snapshots = [...byNode].map(([node, faults]): Observation => {
+  const snapshots = [...faultsByNode].map(([node, faults]): Observation => {
     const units = [...faults].map(([service, fault]) => ({
       unit: serviceByName(topology, service)?.unit ?? '',
       load: 'loaded',
@@ -98,26 +103,26 @@ export const explainedFaults = (
   services: readonly FleetService[],
 ): ReadonlySet<Fault> => {
   const reduced = reducedTopology(topology);
-  const elsewhere: ServiceFaults = new Map(
+  const otherNodesFaults: ServiceFaults = new Map(
     services.map(({ name, down, total }) => [name, down === total ? 'failed' : undefined]),
   );
-  const byNode = groupsOf(
+  const faultsByNode = groupsOf(
     faults.filter(({ kind }) => kind in UNIT_STATES),
     (fault) => fault.node ?? fault,
   );
-  const alike = groupsOf(byNode, (onNode) =>
-    onNode
+  const nodesByFaultSet = groupsOf(faultsByNode, (nodeFaults) =>
+    nodeFaults
       .map(({ service, kind }) => `${service} ${kind}`)
       .toSorted()
       .join(),
   );
-  const explained = alike.flatMap((nodes) => {
-    const here: ServiceFaults = new Map(nodes[0].map(({ service, kind }) => [service, kind]));
-    const { causes } = evaluate(
+  const explained = nodesByFaultSet.flatMap((nodes) => {
+    const faultyNodeFaults: ServiceFaults = new Map(nodes[0].map(({ service, kind }) => [service, kind]));
+    const { causes } = evaluateModelCluster(
       reduced,
       new Map([
-        [FAULTY_NODE, here],
-        [OTHER_NODES, elsewhere],
+        [FAULTY_NODE, faultyNodeFaults],
+        [OTHER_NODES, otherNodesFaults],
       ]),
     );
     const symptoms = new Set(causes.flatMap(({ explains }) => explains));

@@ -1,6 +1,7 @@
 /**
- * Puts the evaluation of a fleet (a cluster too large to poll over ssh, judged from Prometheus) into the headline and
- * the counts of the ordinary cluster state, so that one header displays both. Outdated data counts as unknown. Pure.
+ * Puts the evaluation of a fleet (a cluster too large to poll over ssh, evaluated from Prometheus) into the headline
+ * and the counts of the ordinary cluster state, so that one header displays both. Outdated data counts as unknown.
+ * Pure.
  */
 
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
@@ -31,27 +32,29 @@ const countsOf = (services: readonly FleetService[]): Readonly<Record<Verdict, n
   return counts;
 };
 
-const isOld = ({ dataMs, staleAfterMs = Number.POSITIVE_INFINITY }: FleetReport, nowMs: number): boolean =>
-  dataMs !== undefined && nowMs - dataMs > staleAfterMs;
+const isOutdated = (
+  { dataMs, staleAfterMs = Number.POSITIVE_INFINITY }: FleetReport,
+  nowMs: number,
+): boolean => dataMs !== undefined && nowMs - dataMs > staleAfterMs;
 
 const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const { fleet, dataMs = nowMs, trouble } = report;
   const localProblem = trouble === undefined ? {} : { here: `${trouble.problem}. ${trouble.remedy}` };
   if (fleet === undefined) return { ...localProblem, verdict: 'unknown', sentence: 'Asking Prometheus …' };
-  if (isOld(report, nowMs)) {
+  if (isOutdated(report, nowMs)) {
     const sentence = `Prometheus has had no new data for ${formatAge(nowMs - dataMs)}.`;
     return { ...localProblem, verdict: 'unknown', sentence, cause: `before that: ${fleet.sentence}` };
   }
   const { verdict, sentence, users, causes } = fleet;
-  const [, second, ...others] = causes;
-  const more = others.length === 0 ? '' : ` · +${others.length} more`;
+  const [, secondCause, ...furtherCauses] = causes;
+  const moreText = furtherCauses.length === 0 ? '' : ` · +${furtherCauses.length} more`;
   return {
     ...localProblem,
     verdict,
     sentence,
     users,
     causeLabel: 'also',
-    cause: second && `${second.sentence}${more}`,
+    cause: secondCause && `${secondCause.sentence}${moreText}`,
   };
 };
 
@@ -59,11 +62,11 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
 export const withFleet = (cluster: Cluster, report: FleetReport, nowMs: number): Cluster => {
   const headline = headlineOf(report, nowMs);
   const counts = countsOf(report.fleet?.services ?? []);
-  const all = Object.values(counts).reduce((sum, count) => sum + count, 0);
+  const total = Object.values(counts).reduce((sum, count) => sum + count, 0);
   return {
     ...cluster,
     headline,
     verdict: headline.verdict,
-    counts: isOld(report, nowMs) ? { ...countsOf([]), unknown: all } : counts,
+    counts: isOutdated(report, nowMs) ? { ...countsOf([]), unknown: total } : counts,
   };
 };

@@ -1,7 +1,7 @@
 /**
- * Judges a fleet, a cluster too large to poll over ssh, from Prometheus's answers. For each service and each group of
- * nodes, such as a rack, a tally counts the instances and how many of them are down, starting or unknown. The verdicts
- * and the headline's sentences follow from the tallies and the faults. Pure.
+ * Evaluates a fleet, a cluster too large to poll over ssh, from Prometheus's answers. For each service and each group
+ * of nodes, such as a rack, a tally counts the instances and how many of them are down, starting or unknown. The
+ * verdicts and the headline's sentences follow from the tallies and the faults. Pure.
  */
 
 import type { Verdict } from '../../model/cluster.ts';
@@ -28,10 +28,10 @@ import {
 } from './model.ts';
 
 /** Combines the values of the samples within each group; by default, adds them. */
-const byGroup = (
+const aggregateByGroup = (
   samples: readonly Sample[],
   labels: FleetLabels,
-  combine: (one: number, other: number) => number = (one, other) => one + other,
+  combine: (a: number, b: number) => number = (a, b) => a + b,
 ): ReadonlyMap<string, number> => {
   const values = new Map<string, number>();
   for (const sample of samples) {
@@ -43,11 +43,11 @@ const byGroup = (
 
 const EMPTY_TALLY: Tally = { total: 0, down: 0, starting: 0, unknown: 0 };
 
-const add = (one: Tally, other: Tally): Tally => ({
-  total: one.total + other.total,
-  down: one.down + other.down,
-  starting: one.starting + other.starting,
-  unknown: one.unknown + other.unknown,
+const addTallies = (a: Tally, b: Tally): Tally => ({
+  total: a.total + b.total,
+  down: a.down + b.down,
+  starting: a.starting + b.starting,
+  unknown: a.unknown + b.unknown,
 });
 
 const verdictOf = ({ total, down, starting, unknown }: Tally): Verdict => {
@@ -67,17 +67,20 @@ const tallyOf = (
   faults: readonly Fault[],
   nodeCounts: Readonly<Record<'reporting' | 'probed' | 'nodes' | 'dead', number>>,
 ): Tally => {
-  const absent = countOf(faults.filter(({ kind }) => UNIT_NOT_REPORTED.includes(kind)));
+  const unreportedCount = countOf(faults.filter(({ kind }) => UNIT_NOT_REPORTED.includes(kind)));
   // The queries look back one hour, so they miss the units of a node that has been dead for longer. A service that runs
   // on all other nodes most likely ran there, too.
   const runsEverywhere =
     nodeCounts.reporting > 0 && nodeCounts.reporting === nodeCounts.nodes - nodeCounts.dead;
-  const forgotten = runsEverywhere ? Math.max(0, nodeCounts.dead - absent) : 0;
+  const longDeadCount = runsEverywhere ? Math.max(0, nodeCounts.dead - unreportedCount) : 0;
   const count = (verdict: Verdict): number =>
     countOf(faults.filter(({ kind }) => FAULT_KINDS[kind].verdict === verdict));
-  const sum = { down: count('down'), starting: count('starting'), unknown: count('unknown') + forgotten };
+  const sum = { down: count('down'), starting: count('starting'), unknown: count('unknown') + longDeadCount };
   const faulty = sum.down + sum.starting + sum.unknown;
-  return { ...sum, total: Math.max(nodeCounts.reporting + absent + forgotten, nodeCounts.probed, faulty) };
+  return {
+    ...sum,
+    total: Math.max(nodeCounts.reporting + unreportedCount + longDeadCount, nodeCounts.probed, faulty),
+  };
 };
 
 const serviceOf = (
@@ -87,12 +90,12 @@ const serviceOf = (
   { topology, answers, labels }: FleetInput,
 ): FleetService => {
   const { name, title, unit } = service;
-  const reporting = byGroup(
+  const reporting = aggregateByGroup(
     answers.units.filter((sample) => sample.labels.name === unit),
     labels,
   );
   // Several probes of a service may have ports of their own.
-  const probed = byGroup(
+  const probed = aggregateByGroup(
     answers.probes.filter((sample) => probedService(topology.services, sample.labels) === name),
     labels,
     Math.max,
@@ -113,14 +116,16 @@ const serviceOf = (
       return [group, tallyOf(faultsByGroup.get(group) ?? [], nodeCounts)];
     }),
   );
-  const sum = [...tallies.values()].reduce(add, EMPTY_TALLY);
+  const sum = [...tallies.values()].reduce(addTallies, EMPTY_TALLY);
   return { name, title, ...sum, verdict: verdictOf(sum), byGroup: tallies };
 };
 
 /** How many nodes of each group have no exporter that answers. */
 const deadByGroup = (faultyNodes: readonly NodeFault[]): ReadonlyMap<string, number> => {
   const dead = faultyNodes.filter(({ kind }) => kind === 'silent' || kind === 'exporter');
-  return new Map([...Map.groupBy(dead, ({ group }) => group)].map(([group, all]) => [group, countOf(all)]));
+  return new Map(
+    [...Map.groupBy(dead, ({ group }) => group)].map(([group, faults]) => [group, countOf(faults)]),
+  );
 };
 
 const sentenceWithoutCause = (
@@ -137,48 +142,48 @@ const sentenceWithoutCause = (
 
 /** "FlashDNS works on 9960 of 10000 nodes." for the first failing service; undefined if none fails. */
 const userImpactText = (services: readonly FleetService[]): string | undefined => {
-  const [service, ...others] = services.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
+  const [service, ...otherServices] = services.filter(
+    ({ verdict }) => verdict === 'down' || verdict === 'degraded',
+  );
   if (service === undefined) return undefined;
-  const works = service.total - service.down - service.starting - service.unknown;
+  const workingCount = service.total - service.down - service.starting - service.unknown;
   const text =
-    works === 0
+    workingCount === 0
       ? `${service.title} works nowhere`
-      : `${service.title} works on ${works} of ${plural(service.total, 'node')}`;
-  return others.length === 0
+      : `${service.title} works on ${workingCount} of ${plural(service.total, 'node')}`;
+  return otherServices.length === 0
     ? `${text}.`
-    : `${text}; ${plural(others.length, 'other service')} also lost instances.`;
+    : `${text}; ${plural(otherServices.length, 'other service')} also lost instances.`;
 };
 
-/** Judges the fleet from one complete set of answers. Services that Prometheus sees on no node are left out. */
+/** Evaluates the fleet from one complete set of answers. Services that Prometheus sees on no node are left out. */
 export const judgeFleet = (input: FleetInput): Fleet => {
   const { topology, labels, answers } = input;
   const faultyNodes = nodeFaults(input);
   const faults = serviceFaults(input, faultyNodes);
-  const nodes = byGroup(answers.nodes, labels);
+  const nodes = aggregateByGroup(answers.nodes, labels);
   const sizes = { nodes, dead: deadByGroup(faultyNodes) };
   const services = topology.services
     .map((service) => serviceOf(service, faults, sizes, input))
     .filter(({ total }) => total > 0);
   const causes = fleetCauses(topology, faults, faultyNodes, { nodes, services });
-  const count = [...nodes.values()].reduce((sum, one) => sum + one, 0);
-  const [first] = causes;
+  const nodeCount = [...nodes.values()].reduce((sum, count) => sum + count, 0);
+  const [worstCause] = causes;
   const worstFirst = services.toSorted(
-    (one, other) => Number(first?.services.includes(other.name)) - Number(first?.services.includes(one.name)),
+    (a, b) => Number(worstCause?.services.includes(b.name)) - Number(worstCause?.services.includes(a.name)),
   );
   return {
-    nodes: count,
+    nodes: nodeCount,
     groups: [...nodes.keys()].toSorted(byUnitName),
     services,
-    faults: faults.toSorted(
-      (one, other) => byUnitName(one.group, other.group) || byUnitName(one.node ?? '', other.node ?? ''),
-    ),
+    faults: faults.toSorted((a, b) => byUnitName(a.group, b.group) || byUnitName(a.node ?? '', b.node ?? '')),
     nodeFaults: faultyNodes,
     causes,
     verdict: worst([
       ...services.map(({ verdict }) => verdict),
       ...(faultyNodes.length > 0 ? (['degraded'] as const) : []),
     ]),
-    sentence: first?.sentence ?? sentenceWithoutCause(count, services, topology),
+    sentence: worstCause?.sentence ?? sentenceWithoutCause(nodeCount, services, topology),
     users: userImpactText(worstFirst),
   };
 };

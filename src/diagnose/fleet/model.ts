@@ -1,5 +1,5 @@
 /**
- * Types for a fleet: a cluster too large to poll over ssh, which is judged from Prometheus instead. Units come from
+ * Types for a fleet: a cluster too large to poll over ssh, which is evaluated from Prometheus instead. Units come from
  * node_exporter and probes from a blackbox exporter. Healthy nodes are only counted per group, such as a rack. Faulty
  * nodes are named, unless there are so many that they are counted, too.
  */
@@ -158,7 +158,7 @@ export const probedService = (
   services.find(({ name }) => name === service)?.name ??
   services.find(
     ({ checks, ports }) =>
-      service === undefined && [...checks, ...ports].some((one) => String(one.port) === port),
+      service === undefined && [...checks, ...ports].some((endpoint) => String(endpoint.port) === port),
   )?.name;
 
 /** The node of a probe: many have no label of their own for it, and name it in the address that they check. */

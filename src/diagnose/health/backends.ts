@@ -1,6 +1,7 @@
 /**
- * Judges a load balancer by the state of its backends, as its log gives it. A backend without a server becomes a failing
- * front check, like one that reads the balancer's stats page, so that both sources lead to the same findings. Pure.
+ * Evaluates a load balancer by the state of its backends, as its log gives it. A backend without a server becomes a
+ * failing front check, like one that reads the balancer's stats page, so that both sources lead to the same findings.
+ * Pure.
  */
 import type { Backend, BalancerReading } from '../../model/backends.ts';
 import { isBackendTable } from '../../model/checks/kinds.ts';
@@ -15,12 +16,13 @@ import type { JudgedCheck } from './check-verdict.ts';
 import type { InstanceInput } from './judge-input.ts';
 
 const CHECK_NAME = 'backends';
-const NAMED = 3;
+const MAX_NAMED_BACKENDS = 3;
 
 /** The backends of the unit's present run that have an unusable server; undefined if its log has not been read. */
 export const backendsOf = (readings: readonly BalancerReading[] | undefined, unit: UnitFacts | undefined) =>
-  readings?.find((one) => isUp(unit) && one.unit === unit?.unit && one.invocation === unit.invocation)
-    ?.backends;
+  readings?.find(
+    (reading) => isUp(unit) && reading.unit === unit?.unit && reading.invocation === unit.invocation,
+  )?.backends;
 
 const isDrained = ({ unusable }: Backend): boolean =>
   unusable.length > 0 &&
@@ -38,10 +40,10 @@ export const lostBackendsOn = ({ backends, links, startedAtMs }: ClusterFacts, n
 
 /** "web (Layer7 wrong status, code: 503)". The reason is that of the server that went down last. */
 const backendText = (backend: Backend): string => {
-  const why = isDrained(backend)
+  const reasonText = isDrained(backend)
     ? 'all in maintenance'
     : backend.unusable.find(({ reason }) => reason)?.reason;
-  return why === undefined ? backend.name : `${backend.name} (${why})`;
+  return reasonText === undefined ? backend.name : `${backend.name} (${reasonText})`;
 };
 
 /**
@@ -58,34 +60,45 @@ export const withLostBackends = (
     (a, b) => Number(isDrained(a)) - Number(isDrained(b)),
   );
   if (lost.length === 0) return results;
-  const tableName = service.checks.find(isBackendTable)?.id;
-  const table = results.find(({ state }) => state.name === tableName);
-  if (table?.status === 'passing') return results;
+  const statsCheckName = service.checks.find(isBackendTable)?.id;
+  const statsCheck = results.find(({ state }) => state.name === statsCheckName);
+  if (statsCheck?.status === 'passing') return results;
   const sinceMs = Math.min(...lost.map(({ lostMs = startedAtMs }) => lostMs));
   // As on the stats page, a backend in maintenance that was never seen to serve was drained on purpose.
-  const isIdle = lost.every((one) => isDrained(one) && (one.lostMs ?? 0) < startedAtMs);
-  const replaced = table?.state.front ? table : undefined;
+  const isDrainedOnPurpose = lost.every((one) => isDrained(one) && (one.lostMs ?? 0) < startedAtMs);
+  const replacedCheck = statsCheck?.state.front ? statsCheck : undefined;
   const state: CheckState = {
     id: `${id}#${CHECK_NAME}-log`,
     name: CHECK_NAME,
     verdict: 'degraded',
-    front: isIdle ? 'drained' : 'no-server',
-    ...replaced?.state,
-    reason: { kind: 'answer', flaws: [], detail: `no server for ${shortList(lost.map(backendText), NAMED)}` },
+    front: isDrainedOnPurpose ? 'drained' : 'no-server',
+    ...replacedCheck?.state,
+    reason: {
+      kind: 'answer',
+      flaws: [],
+      detail: `no server for ${shortList(lost.map(backendText), MAX_NAMED_BACKENDS)}`,
+    },
     lost: { backends: lost.map(({ name }) => name), sinceMs },
   };
-  const check: JudgedCheck = { status: 'answering', mayBeSymptom: true, brokenLinks: [], ...replaced, state };
-  return [check, ...results.filter((one) => one !== replaced)];
+  const check: JudgedCheck = {
+    status: 'answering',
+    mayBeSymptom: true,
+    brokenLinks: [],
+    ...replacedCheck,
+    state,
+  };
+  return [check, ...results.filter((one) => one !== replacedCheck)];
 };
 
 type Member = Pick<InstanceState, 'verdict' | 'checks'>;
 
-const lostBy = ({ checks }: Member): readonly string[] => checks.flatMap(({ lost }) => lost?.backends ?? []);
+const lostBackendsOf = ({ checks }: Member): readonly string[] =>
+  checks.flatMap(({ lost }) => lost?.backends ?? []);
 
 /**
- * Removes the dependencies that concern only backends which still have servers. A service behind such a backend does not
- * explain why the balancer has lost another one, and the balancer does not fail for the clients of such a backend.
- * `members` are the service's own instances, and `membersOf` gives those of a service that has been judged.
+ * Removes the dependencies that concern only backends which still have servers. A service behind such a backend does
+ * not explain why the balancer has lost another one, and the balancer does not fail for the clients of such a backend.
+ * `members` are the service's own instances, and `membersOf` gives those of a service that has been evaluated.
  */
 export const withoutWorkingBackends = (
   order: DependencyOrder,
@@ -95,13 +108,23 @@ export const withoutWorkingBackends = (
   const { backendNeeds, logsBackends } = order.service;
   if (backendNeeds === undefined) return order;
   const unaffected = backendNeeds.flatMap(({ service, backends }) => {
-    const failing = (logsBackends ? members : membersOf(service)).filter(({ verdict }) => verdict !== 'ok');
+    const failingMembers = (logsBackends ? members : membersOf(service)).filter(
+      ({ verdict }) => verdict !== 'ok',
+    );
     // A failure that names no backend, such as a stopped unit, may concern all of them.
-    const isElsewhere = (one: Member) =>
-      lostBy(one).length > 0 && !lostBy(one).some((name) => backends.includes(name));
+    const lostOnlyOtherBackends = (member: Member) =>
+      lostBackendsOf(member).length > 0 && !lostBackendsOf(member).some((name) => backends.includes(name));
     // A balancer that works still needs its servers, whose loss it may not have noticed yet.
-    return failing.every(isElsewhere) && (failing.length > 0 || !logsBackends) ? service : [];
+    return failingMembers.every(lostOnlyOtherBackends) && (failingMembers.length > 0 || !logsBackends)
+      ? service
+      : [];
   });
-  const rest = (names: readonly ServiceName[]) => names.filter((name) => !unaffected.includes(name));
-  return { ...order, needs: rest(order.needs), guesses: rest(order.guesses), helpful: rest(order.helpful) };
+  const withoutUnaffected = (names: readonly ServiceName[]) =>
+    names.filter((name) => !unaffected.includes(name));
+  return {
+    ...order,
+    needs: withoutUnaffected(order.needs),
+    guesses: withoutUnaffected(order.guesses),
+    helpful: withoutUnaffected(order.helpful),
+  };
 };

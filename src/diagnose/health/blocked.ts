@@ -12,14 +12,14 @@ import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../.
 import type { JudgeInput } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
 
-/** The verdicts so far: every dependency of a service is judged before it. */
+/** The verdicts so far: every dependency of a service is evaluated before it. */
 export type VerdictsSoFar = {
   readonly service: (name: ServiceName) => ServiceState | undefined;
   /** The instance of that service on the same node. */
   readonly onSameNode: (name: ServiceName) => JudgedInstance | undefined;
 };
 
-const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
+const DIRECT_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
   'failed',
   'unusable',
   'stopped',
@@ -38,7 +38,7 @@ const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
  * fails when a dependency does.
  */
 export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
-  OWN_FAULTS.has(reason?.kind);
+  DIRECT_FAULTS.has(reason?.kind);
 
 /** True if the first instance blocks the second. A starting one blocks it only once its startup grace is over. */
 const blocks = ({ verdict }: JudgedInstance, { hasTimeToStart }: JudgedInstance): boolean =>
@@ -77,14 +77,14 @@ const cannotServe = (service: ServiceState, instance: JudgedInstance): boolean =
 const blockerIn = (
   instance: JudgedInstance,
   dependency: ServiceName,
-  judged: VerdictsSoFar,
+  verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
-  const service = judged.service(dependency);
+  const service = verdicts.service(dependency);
   if (service === undefined || service.instances.length === 0) return undefined;
   // A lost quorum is the larger problem, so the whole service is blamed and not its member on this node.
   const { quorum } = service;
   if (quorum?.standing === 'lost') return { service: dependency };
-  const localInstance = judged.onSameNode(dependency);
+  const localInstance = verdicts.onSameNode(dependency);
   if (localInstance !== undefined && isUnrelatedTimeout(localInstance, instance)) return undefined;
   if (localInstance !== undefined && blocks(localInstance, instance)) {
     return { service: dependency, node: instance.node };
@@ -115,25 +115,87 @@ const suspectedDependencies = (
   { verdict, unit }: JudgedInstance,
   { needs, guesses }: DependencyOrder,
 ): readonly ServiceName[] => {
-  const all = [...needs, ...guesses];
-  if (unit === undefined) return all;
+  const dependencies = [...needs, ...guesses];
+  if (unit === undefined) return dependencies;
   // A missing dependency does not make systemd stop or kill a unit, so somebody else did.
   if (wasKilled(unit) || (verdict === 'down' && isIdle(unit))) return [];
-  return isStopping(unit) || (isFailing(unit) && !hasFailedToStart(unit)) ? needs : all;
+  return isStopping(unit) || (isFailing(unit) && !hasFailedToStart(unit)) ? needs : dependencies;
 };
 
 /** Like `blockerIn` for a dependency that must run on the same node, where a degraded instance can block, too. */
 const localBlocker = (
   instance: JudgedInstance,
   name: ServiceName,
-  judged: VerdictsSoFar,
+  verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
-  const localInstance = judged.onSameNode(name);
+  const localInstance = verdicts.onSameNode(name);
   if (localInstance === undefined) return undefined;
-  const failsAll =
+  const failsAllChecks =
     localInstance.mayBeSymptom && localInstance.checks.every(({ verdict }) => verdict !== 'ok');
-  const isBroken = localInstance.verdict === 'degraded' && (failsAll || showsOwnFault(localInstance));
-  return isBroken ? { service: name, node: instance.node } : blockerIn(instance, name, judged);
+  const isBroken = localInstance.verdict === 'degraded' && (failsAllChecks || showsOwnFault(localInstance));
+  return isBroken ? { service: name, node: instance.node } : blockerIn(instance, name, verdicts);
+};
+
+/** The blocker for a unit in Requires=. Some of these count only where they run on the instance's node. */
+const requiredBlocker = (
+  instance: JudgedInstance,
+  name: ServiceName,
+  dependencyOrder: DependencyOrder,
+  verdicts: VerdictsSoFar,
+): Blocker | undefined => {
+  if (dependencyOrder.onlyHere.has(name) && verdicts.onSameNode(name) === undefined) return undefined;
+  return blockerIn(instance, name, verdicts);
+};
+
+/** The blocker for a dependency that may run on any node. */
+const neededBlocker = (
+  instance: JudgedInstance,
+  name: ServiceName,
+  verdicts: VerdictsSoFar,
+): Blocker | undefined => {
+  const service = verdicts.service(name);
+  if (service === undefined) return undefined;
+  if (service.instances.length > 0 && cannotServe(service, instance)) return { service: name };
+  // An intermediate service may notice its loss late, such as a database that has lost its lock store.
+  return service.lacks !== undefined && instance.verdict === 'degraded'
+    ? { service: service.lacks }
+    : undefined;
+};
+
+/** The blocker for an optional dependency, whose loss explains only a degraded instance. */
+const helpfulBlocker = (
+  instance: JudgedInstance,
+  name: ServiceName,
+  verdicts: VerdictsSoFar,
+): Blocker | undefined => {
+  if (instance.verdict !== 'degraded') return undefined;
+  const service = verdicts.service(name);
+  return service !== undefined && service.instances.length > 0 && isUnavailable(service)
+    ? { service: name }
+    : undefined;
+};
+
+/** The blocker for a service that the instance's health endpoint reports as disconnected. */
+const disconnectedBlocker = (
+  instance: JudgedInstance,
+  name: ServiceName,
+  verdicts: VerdictsSoFar,
+): Blocker | undefined => {
+  const blocker = blockerIn(instance, name, verdicts);
+  if (blocker !== undefined) return blocker;
+  const service = verdicts.service(name);
+  return service !== undefined && cannotServe(service, instance) ? { service: name } : undefined;
+};
+
+const firstBlocker = (
+  dependencies: readonly ServiceName[],
+  blockerFor: (name: ServiceName) => Blocker | undefined,
+): Blocker | undefined => {
+  for (const name of dependencies) {
+    const blocker = blockerFor(name);
+    if (blocker !== undefined) return blocker;
+  }
+  return undefined;
 };
 
 /**
@@ -144,39 +206,21 @@ const localBlocker = (
 export const blockerOf = (
   instance: JudgedInstance,
   dependencyOrder: DependencyOrder,
-  judged: VerdictsSoFar,
+  verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
   if (!instance.mayBeSymptom) return undefined;
   if (dependencyOrder.isFound && instance.unit !== undefined && wasKilled(instance.unit)) return undefined;
-  for (const dependency of dependencyOrder.requires) {
-    if (dependencyOrder.onlyHere.has(dependency) && judged.onSameNode(dependency) === undefined) continue;
-    const blocker = blockerIn(instance, dependency, judged);
-    if (blocker !== undefined) return blocker;
-  }
   const suspected = suspectedDependencies(instance, dependencyOrder);
-  for (const needed of suspected.filter((name) => dependencyOrder.service.sameNode?.includes(name))) {
-    const blocker = localBlocker(instance, needed, judged);
-    if (blocker !== undefined) return blocker;
-  }
-  for (const needed of suspected) {
-    const service = judged.service(needed);
-    if (service !== undefined && service.instances.length > 0 && cannotServe(service, instance))
-      return { service: needed };
-    // An intermediate service may notice its loss late, such as a database that has lost its lock store.
-    if (service?.lacks !== undefined && instance.verdict === 'degraded') return { service: service.lacks };
-  }
-  for (const needed of instance.verdict === 'degraded' ? dependencyOrder.helpful : []) {
-    const service = judged.service(needed);
-    if (service !== undefined && service.instances.length > 0 && isUnavailable(service))
-      return { service: needed };
-  }
-  for (const linked of instance.brokenLinks) {
-    const blocker = blockerIn(instance, linked, judged);
-    if (blocker !== undefined) return blocker;
-    const service = judged.service(linked);
-    if (service !== undefined && cannotServe(service, instance)) return { service: linked };
-  }
-  return undefined;
+  const suspectedOnSameNode = suspected.filter((name) => dependencyOrder.service.sameNode?.includes(name));
+  return (
+    firstBlocker(dependencyOrder.requires, (name) =>
+      requiredBlocker(instance, name, dependencyOrder, verdicts),
+    ) ??
+    firstBlocker(suspectedOnSameNode, (name) => localBlocker(instance, name, verdicts)) ??
+    firstBlocker(suspected, (name) => neededBlocker(instance, name, verdicts)) ??
+    firstBlocker(dependencyOrder.helpful, (name) => helpfulBlocker(instance, name, verdicts)) ??
+    firstBlocker(instance.brokenLinks, (name) => disconnectedBlocker(instance, name, verdicts))
+  );
 };
 
 /** Members find each other, elect a leader and are noticed by their clients within this time after their start. */
@@ -187,29 +231,31 @@ export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number 
   REJOIN_MS + (service?.startMs ?? 0);
 
 /** The unavailable dependency that keeps the service from working; usually undefined. */
-const missingDependency = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined =>
+const blockingDependencyOf = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined =>
   state.lacks ?? state.blockedBy?.service;
 
 /**
  * The dependency after whose outage the service is still recovering, and since when that dependency is back. If the
- * dependency itself recovers from another one, that root is returned. `now` holds what blocks the service at present.
+ * dependency itself recovers from another one, that root is returned. `current` holds what blocks the service now.
  */
 export const recoveryOf = (
   service: Service,
-  now: Pick<ServiceState, 'lacks' | 'blockedBy'>,
+  current: Pick<ServiceState, 'lacks' | 'blockedBy'>,
   { previous, nowMs }: Pick<JudgeInput, 'previous' | 'nowMs'>,
   isBack: (name: ServiceName) => boolean,
 ): ServiceState['recovers'] => {
-  const before = previous?.services.get(service.name);
-  if (missingDependency(now) !== undefined || before === undefined) return undefined;
-  const missing = missingDependency(before);
-  const known = missing === undefined ? before.recovers : undefined;
-  const after = known?.after ?? (missing && (previous?.services.get(missing)?.recovers?.after ?? missing));
-  if (after === undefined) return undefined;
+  const previousState = previous?.services.get(service.name);
+  if (blockingDependencyOf(current) !== undefined || previousState === undefined) return undefined;
+  const previouslyMissing = blockingDependencyOf(previousState);
+  const ongoingRecovery = previouslyMissing === undefined ? previousState.recovers : undefined;
+  const rootDependency =
+    ongoingRecovery?.after ??
+    (previouslyMissing && (previous?.services.get(previouslyMissing)?.recovers?.after ?? previouslyMissing));
+  if (rootDependency === undefined) return undefined;
   // The recovery period begins only when the dependency serves again, even if this service started earlier.
-  if (!isBack(after)) return { after };
-  const sinceMs = known?.sinceMs ?? nowMs;
-  return nowMs - sinceMs < rejoinMs(service) ? { after, sinceMs } : undefined;
+  if (!isBack(rootDependency)) return { after: rootDependency };
+  const sinceMs = ongoingRecovery?.sinceMs ?? nowMs;
+  return nowMs - sinceMs < rejoinMs(service) ? { after: rootDependency, sinceMs } : undefined;
 };
 
 /** The dependency that has just returned, while the service is within its recovery period; else undefined. */

@@ -1,7 +1,7 @@
 /**
- * Judges one health check, a probe that is polled regularly, from its recent results. A check fails only after `fall`
- * failures in a row, and is stale if its last result is too old. The last part of the file decides from the checks
- * whether an instance (one service on one node) refuses its callers. Pure.
+ * Evaluates one health check, a probe that is polled regularly, from its recent results. A check fails only after
+ * `fall` failures in a row, and is stale if its last result is too old. The last part of the file decides from the
+ * checks whether an instance (one service on one node) refuses its callers. Pure.
  */
 
 import {
@@ -42,7 +42,7 @@ export type JudgedCheck = Omit<AnswerVerdict, 'reason'> & {
    * certificate.
    */
   readonly mayBeSymptom: boolean;
-  /** The time of the poll whose answer was judged, ms. */
+  /** The time of the poll whose answer was evaluated, ms. */
   readonly readAtMs?: number;
 };
 
@@ -77,17 +77,17 @@ const trendOf = (facts: CheckFacts, schedule: CheckSchedule): Trend => {
       trend = 'passing';
       continue;
     }
-    const isAnswered = isAnswer(sample.failure);
+    const hasResponse = isAnswer(sample.failure);
     failures += 1;
-    silences = isAnswered ? 0 : silences + 1;
+    silences = hasResponse ? 0 : silences + 1;
     if (silences >= schedule.fall) trend = 'silent';
-    else if (trend === 'silent' ? isAnswered : failures >= schedule.fall) trend = 'wrong';
+    else if (trend === 'silent' ? hasResponse : failures >= schedule.fall) trend = 'wrong';
   }
   return trend;
 };
 
 /** A latency is ignored if this process was stalled for at least this fraction of it. */
-const LATE_SHARE = 1 / 4;
+const STALL_SHARE = 1 / 4;
 
 /** The latency above which an answer of this check is slow, ms. */
 export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
@@ -95,7 +95,7 @@ export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
 
 /** True if the check exceeded its latency limit, and a stall of this process does not explain that. */
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
-  totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
+  totalMs > slowLimitMs(check) && lateMs < STALL_SHARE * totalMs;
 
 /**
  * The latency of a check that has been slow `fall` times since its last quick answer, ms. A late answer for which this
@@ -103,58 +103,64 @@ export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs
  */
 const slowLatencyMs = (facts: CheckFacts, fall: number): number | undefined => {
   const { history } = facts;
-  const quick = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
-  if (quick === history.length - 1) return undefined;
-  const slow = history.slice(quick + 1).filter((sample) => tookTooLong(facts, sample));
-  return slow.length >= fall ? slow.at(-1)?.totalMs : undefined;
+  const lastQuickIndex = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
+  if (lastQuickIndex === history.length - 1) return undefined;
+  const slowSamples = history.slice(lastQuickIndex + 1).filter((sample) => tookTooLong(facts, sample));
+  return slowSamples.length >= fall ? slowSamples.at(-1)?.totalMs : undefined;
 };
 
 type CheckDefaults = CheckSchedule & Pick<JudgeOptions, 'lag'>;
 
-type CheckJudgement = Omit<JudgedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
+type CheckEvaluation = Omit<JudgedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
 
 const NO_EVIDENCE = { mayBeSymptom: false, brokenLinks: [] } as const;
 
-const judgePassing = (facts: CheckFacts, result: ProbeResult, schedule: CheckSchedule): CheckJudgement => {
+const evaluatePassing = (
+  facts: CheckFacts,
+  result: ProbeResult,
+  schedule: CheckSchedule,
+): CheckEvaluation => {
   const { reason, brokenLinks, raft, clusterSize } = readAnswer(facts.target.spec, result);
-  const fromAnswer = { brokenLinks, raft, clusterSize, readAtMs: result.atMs };
+  const fromResponse = { brokenLinks, raft, clusterSize, readAtMs: result.atMs };
   if (reason?.kind === 'answer') {
-    return { ...fromAnswer, status: 'answering', verdict: 'degraded', reason, mayBeSymptom: true };
+    return { ...fromResponse, status: 'answering', verdict: 'degraded', reason, mayBeSymptom: true };
   }
   const slowMs = slowLatencyMs(facts, schedule.fall);
   if (slowMs !== undefined) {
     const slow = { kind: 'slow', ms: shownLatencyMs(slowMs) } as const;
-    return { ...fromAnswer, status: 'answering', verdict: 'degraded', reason: slow, mayBeSymptom: false };
+    return { ...fromResponse, status: 'answering', verdict: 'degraded', reason: slow, mayBeSymptom: false };
   }
-  return { ...fromAnswer, status: 'passing', verdict: 'ok', reason, mayBeSymptom: false };
+  return { ...fromResponse, status: 'passing', verdict: 'ok', reason, mayBeSymptom: false };
 };
 
 const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
   lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
 
-const judgeFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedule): CheckJudgement => {
-  const isAnswered = last.ok || isAnswer(last.failure.kind);
-  const { reason, ...answer } = isAnswered
+const evaluateFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedule): CheckEvaluation => {
+  const hasResponse = last.ok || isAnswer(last.failure.kind);
+  const { reason, ...fromResponse } = hasResponse
     ? readAnswer(facts.target.spec, last)
     : { reason: failureReason(last.failure), brokenLinks: [] };
-  const mayBeSymptom = isAnswered || isSilence(last.failure.kind);
-  const tooFew = { kind: 'failing', after: 'nothing', because: reason } as const;
+  const mayBeSymptom = hasResponse || isSilence(last.failure.kind);
+  const unconfirmedFailure = { kind: 'failing', after: 'nothing', because: reason } as const;
   switch (trendOf(facts, schedule)) {
     case 'passing': {
       // Too few failures to count: the last good answer is still valid.
-      const judged = judgePassing(facts, facts.lastOk ?? last, schedule);
-      return isAnswered && judged.status === 'passing' ? { ...judged, reason: tooFew } : judged;
+      const lastGood = evaluatePassing(facts, facts.lastOk ?? last, schedule);
+      return hasResponse && lastGood.status === 'passing'
+        ? { ...lastGood, reason: unconfirmedFailure }
+        : lastGood;
     }
     case 'wrong': {
       const degraded = { status: 'answering', verdict: 'degraded', mayBeSymptom } as const;
-      if (isAnswered) return { ...answer, ...degraded, readAtMs: last.atMs, reason };
+      if (hasResponse) return { ...fromResponse, ...degraded, readAtMs: last.atMs, reason };
       const after = isLastRefusal(facts) ? 'refusal' : 'wrong-answer';
-      return { ...NO_EVIDENCE, ...degraded, reason: { ...tooFew, after } };
+      return { ...NO_EVIDENCE, ...degraded, reason: { ...unconfirmedFailure, after } };
     }
     case 'silent':
       return { ...NO_EVIDENCE, status: 'silent', verdict: 'failing', reason, mayBeSymptom };
     case 'pending':
-      return { ...NO_EVIDENCE, status: 'pending', verdict: 'unknown', reason: tooFew };
+      return { ...NO_EVIDENCE, status: 'pending', verdict: 'unknown', reason: unconfirmedFailure };
   }
 };
 
@@ -165,11 +171,11 @@ const judgeFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedu
 const isInconclusive = (kind: ProbeFailureKind, facts: CheckFacts, schedule: CheckSchedule): boolean =>
   kind === 'unread' || kind === 'not-run' || (kind === 'unasked' && trendOf(facts, schedule) !== 'passing');
 
-const judgeResults = (
+const evaluateResults = (
   facts: CheckFacts | undefined,
   defaults: CheckDefaults,
   nowMs: number,
-): CheckJudgement => {
+): CheckEvaluation => {
   const last = facts?.last;
   if (facts === undefined || last === undefined) {
     return { ...NO_EVIDENCE, status: 'unseen', verdict: 'unknown', reason: { kind: 'unseen' } };
@@ -182,7 +188,9 @@ const judgeResults = (
   }
   if (!last.ok && isInconclusive(last.failure.kind, facts, schedule))
     return { ...NO_EVIDENCE, status: 'pending', verdict: 'unknown', reason: failureReason(last.failure) };
-  return facts.failuresInRow > 0 ? judgeFailed(facts, last, schedule) : judgePassing(facts, last, schedule);
+  return facts.failuresInRow > 0
+    ? evaluateFailed(facts, last, schedule)
+    : evaluatePassing(facts, last, schedule);
 };
 
 /** True for HTTP 403 or 404. For a page that users load, this is a failure only if the page was served before. */
@@ -190,7 +198,7 @@ export const isLostPage = (reason: Reason | undefined): boolean =>
   reason?.kind === 'answer' && ['403', '404'].includes(reason.code ?? '');
 
 /** How the check shows that callers fail: a page that users load fails, or a load balancer's backend has no server. */
-const frontOf = (
+const userFacingFailureOf = (
   { target: { spec }, last, lastOk }: CheckFacts,
   reason: Reason | undefined,
 ): CheckState['front'] => {
@@ -203,7 +211,7 @@ const frontOf = (
   return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';
 };
 
-/** Judges one check at `nowMs`, by its own schedule or else by `defaults`. `facts` is undefined if never polled. */
+/** Evaluates one check at `nowMs`, by its own schedule or else by `defaults`. `facts` is undefined if never polled. */
 export const judgeCheck = (
   id: CheckState['id'],
   name: string,
@@ -211,21 +219,21 @@ export const judgeCheck = (
   defaults: CheckDefaults,
   nowMs: number,
 ): JudgedCheck => {
-  const { verdict, reason, ...rest } = judgeResults(facts, defaults, nowMs);
-  const front = facts && frontOf(facts, reason);
-  return { ...rest, state: { id, name, verdict, reason, ...(front && { front }) } };
+  const { verdict, reason, ...evaluation } = evaluateResults(facts, defaults, nowMs);
+  const front = facts && userFacingFailureOf(facts, reason);
+  return { ...evaluation, state: { id, name, verdict, reason, ...(front && { front }) } };
 };
 
 /**
  * Codes of an HTTP server error, a failed command, or a DNS or gRPC server that fails or refuses. A body that merely
  * says "degraded" has none of these.
  */
-const REFUSALS = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING|exit \d+)$/u;
+const REFUSAL_CODES = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING|exit \d+)$/u;
 
 /** The reason means that the service answers, but rejects the request. */
 export const isRefusal = (reason: Reason | undefined): boolean =>
   (reason?.kind === 'answer' &&
-    REFUSALS.test(reason.code ?? '') &&
+    REFUSAL_CODES.test(reason.code ?? '') &&
     // A member without a leader may be in an election; the quorum state decides about that.
     reason.flaws.every(({ kind }) => kind !== 'no-leader')) ||
   // The service refused before, and fails now, but not often enough yet to count as silent.
@@ -258,8 +266,8 @@ export const isNotServing = (instance: Instance): boolean =>
  * standby receives data from a primary.
  */
 export const isPrimaryLost = (members: readonly Instance[]): boolean => {
-  const { serving = [], lost = [] } = Object.groupBy(members, (one) =>
-    isNotServing(one) ? 'lost' : 'serving',
+  const { serving = [], lost = [] } = Object.groupBy(members, (member) =>
+    isNotServing(member) ? 'lost' : 'serving',
   );
   if (lost.length === 0 || serving.length === 0 || serving.some(({ fixedRole }) => fixedRole !== 'standby'))
     return false;
@@ -271,8 +279,9 @@ export const isPrimaryLost = (members: readonly Instance[]): boolean => {
 /** True if no member serves clients. Followers cannot stand in for a leader that refuses requests or is lost. */
 export const isNoneServing = (members: readonly Instance[]): boolean => {
   if (isPrimaryLost(members)) return true;
-  const isLeaderRefusing = members.some((one) => one.raft === 'leader' && reportsRefusal(one));
+  const isLeaderRefusing = members.some((member) => member.raft === 'leader' && reportsRefusal(member));
   return members.every(
-    (one) => isNotServing(one) || (isLeaderRefusing && one.raft !== undefined && one.raft !== 'leader'),
+    (member) =>
+      isNotServing(member) || (isLeaderRefusing && member.raft !== undefined && member.raft !== 'leader'),
   );
 };

@@ -82,11 +82,16 @@ const isStoppedDuringStep = (
   const snapshot = freshPoll(facts.units.get(node), nowMs);
   const stoppedMs = Math.max(unit.activeExitMs ?? 0, unit.inactiveEnterMs ?? 0);
   return topology.firstBoot.steps.some((step) => {
-    const run = unitIn(snapshot, step.unit);
-    if (snapshot === undefined || run === undefined || phaseOf(run) !== 'starting' || run.inactiveEnterMs)
+    const stepUnit = unitIn(snapshot, step.unit);
+    if (
+      snapshot === undefined ||
+      stepUnit === undefined ||
+      phaseOf(stepUnit) !== 'starting' ||
+      stepUnit.inactiveEnterMs
+    )
       return false;
-    const runningMs = elapsedOnNode(snapshot, run.inactiveExitMs, nowMs) ?? Infinity;
-    return runningMs < BOOT_MAX_MS && stoppedMs >= (run.inactiveExitMs ?? Infinity);
+    const runningMs = elapsedOnNode(snapshot, stepUnit.inactiveExitMs, nowMs) ?? Infinity;
+    return runningMs < BOOT_MAX_MS && stoppedMs >= (stepUnit.inactiveExitMs ?? Infinity);
   });
 };
 

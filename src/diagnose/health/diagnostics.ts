@@ -42,14 +42,14 @@ export const unitDiagnosticsOf = (
   cluster: ClusterHealth,
 ): UnitDiagnostics | undefined => {
   const { node, service, unit } = instance;
-  const found = cluster.facts.diagnostics.get(node)?.instances.find((one) => one.service === service);
-  if (found === undefined || !needsDiagnostics(instance) || !isLinkUp(cluster, node)) return undefined;
+  const diagnostics = cluster.facts.diagnostics.get(node)?.instances.find((one) => one.service === service);
+  if (diagnostics === undefined || !needsDiagnostics(instance) || !isLinkUp(cluster, node)) return undefined;
   const failureTimes = failingChecks(instance, cluster).flatMap(
     ({ firstFailure }) => firstFailure?.atMs ?? [],
   );
-  const isSameRun = found.invocation === (isUp(unit) ? unit?.invocation : undefined);
-  return isSameRun && (failureTimes.length === 0 || Math.min(...failureTimes) <= found.atMs)
-    ? found
+  const isSameRun = diagnostics.invocation === (isUp(unit) ? unit?.invocation : undefined);
+  return isSameRun && (failureTimes.length === 0 || Math.min(...failureTimes) <= diagnostics.atMs)
+    ? diagnostics
     : undefined;
 };
 
@@ -61,9 +61,9 @@ export const partnersOf = (
   const { topology } = cluster;
   const remoteDependencies = dependenciesOf(topology, service)
     .map((need) => membersOf(cluster, need.service))
-    .filter((members) => members.every((one) => one.node !== node));
+    .filter((members) => members.every((member) => member.node !== node));
   const peers = serviceByName(topology, service)?.quorum ? membersOf(cluster, service) : [];
-  return [...peers, ...remoteDependencies.flat()].filter((one) => one.node !== node);
+  return [...peers, ...remoteDependencies.flat()].filter((member) => member.node !== node);
 };
 
 /** The instance runs, and its checks report a problem, hang or are slow. An unreachable partner could cause that. */
@@ -82,7 +82,7 @@ export const isLoopback = ({ address = '' }: Socket): boolean =>
   address.startsWith('127.') || address === '::1';
 
 const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly Socket[] =>
-  unitDiagnostics?.sockets?.filter((one) => one.port === port) ?? [];
+  unitDiagnostics?.sockets?.filter((socket) => socket.port === port) ?? [];
 
 /**
  * True if the kernel would accept a TCP connection to this port from outside. A connection attempt without an answer
@@ -90,7 +90,7 @@ const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): 
  */
 export const isOpenAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): boolean => {
   const external = socketsAt(unitDiagnostics, port).filter(
-    (one) => one.protocol === 'tcp' && !isLoopback(one),
+    (socket) => socket.protocol === 'tcp' && !isLoopback(socket),
   );
   return external.length > 0 && external.every(({ waiting }) => waiting === 0);
 };
@@ -113,8 +113,8 @@ const portFault = (
   if (kind === 'refused' && unitDiagnostics.otherPort !== undefined)
     return { kind: 'other-port', port, other: unitDiagnostics.otherPort };
   // Over UDP, a server that gives no answer looks like a filter.
-  const isUnanswered = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
-  const isDropped = kind === 'only-local' || (isUnanswered && last.phases.connectMs === undefined);
+  const hasNoResponse = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
+  const isDropped = kind === 'only-local' || (hasNoResponse && last.phases.connectMs === undefined);
   return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'filtered', port } : undefined;
 };
 
@@ -129,20 +129,20 @@ export const heldPort = (
 ): DiagnosedFault | undefined => {
   const { lines } = newLinesOn(facts, node, serviceByName(topology, service)?.unit ?? '');
   const logsConflict = lines.some(({ text }) => /already in use|address in use|EADDRINUSE/iu.test(text));
+  const isForeignUnit = (name: UnitName | undefined): boolean =>
+    name !== undefined &&
+    name !== 'init.scope' &&
+    !name.endsWith('.socket') &&
+    serviceByUnit(topology, name) === undefined;
+  const hasConflictingAddress = (socket: Socket): boolean =>
+    socket.address === undefined || (logsConflict && (!isLoopback(socket) || socket.address === '127.0.0.1'));
   const { port, unit, uid } =
-    sockets.find(
-      (one) =>
-        one.unit !== undefined &&
-        one.unit !== 'init.scope' &&
-        !one.unit.endsWith('.socket') &&
-        serviceByUnit(topology, one.unit) === undefined &&
-        (one.address === undefined || (logsConflict && (!isLoopback(one) || one.address === '127.0.0.1'))),
-    ) ?? {};
+    sockets.find((socket) => isForeignUnit(socket.unit) && hasConflictingAddress(socket)) ?? {};
   return port === undefined || unit === undefined ? undefined : { kind: 'port-held', port, unit, uid };
 };
 
 /** Finds a partner whose name this node cannot resolve while another node can. Many sites use no names at all. */
-const missingName = (instance: InstanceState, cluster: ClusterHealth): DiagnosedFault | undefined => {
+const nameResolutionFault = (instance: InstanceState, cluster: ClusterHealth): DiagnosedFault | undefined => {
   const { diagnostics } = cluster.facts;
   const partners = partnersOf(instance, cluster);
   const unresolved = diagnostics
@@ -173,7 +173,7 @@ export const diagnosedFaultOf = (
   const [portProblem] = failingChecks(instance, cluster)
     .filter(({ target }) => !slowPorts?.includes(target.port))
     .flatMap((check) => portFault(unitDiagnostics, check) ?? []);
-  return portProblem ?? (mayLackPartner(instance) ? missingName(instance, cluster) : undefined);
+  return portProblem ?? (mayLackPartner(instance) ? nameResolutionFault(instance, cluster) : undefined);
 };
 
 const gotThrough = ({ end }: UnitDiagnostics['tries'][number]): boolean =>
@@ -184,7 +184,9 @@ export const triesTo = ({ facts }: ClusterHealth, node: string, port: number) =>
   [...facts.diagnostics].flatMap(([from, { instances }]) =>
     instances
       .flatMap(({ tries }) => tries)
-      .flatMap((one) => (one.node === node && one.port === port ? { from, isThrough: gotThrough(one) } : [])),
+      .flatMap((attempt) =>
+        attempt.node === node && attempt.port === port ? { from, isThrough: gotThrough(attempt) } : [],
+      ),
   );
 
 /**
@@ -193,13 +195,16 @@ export const triesTo = ({ facts }: ClusterHealth, node: string, port: number) =>
  */
 const shouldConnect = (from: string, to: string, port: number, cluster: ClusterHealth): boolean => {
   const { processStats } = cluster.facts;
-  return (
-    triesTo(cluster, to, port).some((one) => one.from !== to && one.isThrough) ||
-    triesTo(cluster, to, SSH_PORT).some((one) => one.from === from && !one.isThrough) ||
-    (processStats.get(from)?.unanswered ?? []).some(({ host }) =>
-      processStats.get(to)?.addresses.includes(host),
-    )
+  const isOpenToOtherNodes = triesTo(cluster, to, port).some(
+    (attempt) => attempt.from !== to && attempt.isThrough,
   );
+  const isSshDroppedToo = triesTo(cluster, to, SSH_PORT).some(
+    (attempt) => attempt.from === from && !attempt.isThrough,
+  );
+  const hasWaitingClient = (processStats.get(from)?.unanswered ?? []).some(({ host }) =>
+    processStats.get(to)?.addresses.includes(host),
+  );
+  return isOpenToOtherNodes || isSshDroppedToo || hasWaitingClient;
 };
 
 /** The partners that the console can reach, but test connections from the instance's node cannot. */
@@ -209,14 +214,18 @@ export const unreachedBy = (
 ): readonly { readonly to: InstanceState; readonly port: number }[] => {
   const tries = mayLackPartner(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
   if (tries === undefined) return [];
-  const all = cluster.facts.diagnostics.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
-  const reached = all.flatMap((one) => (gotThrough(one) && one.port !== SSH_PORT ? one.node : []));
+  const nodeAttempts =
+    cluster.facts.diagnostics.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
+  const reachedNodes = nodeAttempts.flatMap((one) =>
+    gotThrough(one) && one.port !== SSH_PORT ? one.node : [],
+  );
   return partnersOf(instance, cluster).flatMap((to) => {
-    const tried = tries.find(({ node, service }) => node === to.node && service === to.service);
-    const answersConsole = isUp(to.unit) && !showsOwnFault(to) && ['ok', 'degraded'].includes(to.verdict);
+    const attempt = tries.find(({ node, service }) => node === to.node && service === to.service);
+    const respondsToConsole = isUp(to.unit) && !showsOwnFault(to) && ['ok', 'degraded'].includes(to.verdict);
     const isFiltered = diagnosedFaultOf(to, cluster)?.kind === 'filtered';
-    if (!tried || gotThrough(tried) || !answersConsole || isFiltered || reached.includes(to.node)) return [];
-    return shouldConnect(instance.node, to.node, tried.port, cluster) ? { to, port: tried.port } : [];
+    if (!attempt || gotThrough(attempt) || !respondsToConsole || isFiltered || reachedNodes.includes(to.node))
+      return [];
+    return shouldConnect(instance.node, to.node, attempt.port, cluster) ? { to, port: attempt.port } : [];
   });
 };
 

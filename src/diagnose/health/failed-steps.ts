@@ -40,22 +40,22 @@ const STEP_MIN_MS = 60_000;
 /** Returns how long a step may run before it counts as late, ms. */
 export const stepLimitMs = ({ startMs = 0 }: Step): number => Math.max(STEP_MIN_MS, 2 * startMs);
 
-const judgeIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
-  const inactive = inactiveReasonOf(unit, step.requires, snapshot);
-  if (inactive.kind === 'held')
-    return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
-  if (inactive.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
+const evaluateIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
+  const inactiveReason = inactiveReasonOf(unit, step.requires, snapshot);
+  if (inactiveReason.kind === 'held')
+    return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactiveReason.by };
+  if (inactiveReason.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
   // systemd has dropped the step together with a unit that it requires, which somebody has started since.
   const droppedWith = wasDropped(unit)
     ? step.requires.find((name) => isUp(unitIn(snapshot, name)))
     : undefined;
-  const by = inactive.kind === 'left-behind' ? inactive.after : droppedWith;
-  return by === undefined
+  const requiredUnit = inactiveReason.kind === 'left-behind' ? inactiveReason.after : droppedWith;
+  return requiredUnit === undefined
     ? undefined
-    : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by };
+    : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: requiredUnit };
 };
 
-const judgeStep = (
+const evaluateStep = (
   step: Step,
   unit: UnitFacts,
   snapshot: NodeUnits,
@@ -86,23 +86,23 @@ const judgeStep = (
     return { state: 'late', reason: { kind: 'step-late', limitMs: stepLimitMs(step) } };
   return !isIdle(unit) || isDisabled(unit) || isStartDone(unit)
     ? undefined
-    : judgeIdleStep(step, unit, snapshot);
+    : evaluateIdleStep(step, unit, snapshot);
 };
 
-/** The node's steps that have a problem, in topology order. `before` is the result of the previous judgement. */
+/** The node's steps that have a problem, in topology order. A lasting problem keeps its `sinceMs`. */
 export const stepsOf = (
   topology: Topology,
   snapshot: NodeUnits | undefined,
-  before: readonly StepState[],
+  previousSteps: readonly StepState[],
   nowMs: number,
 ): readonly StepState[] =>
   topology.firstBoot.steps.flatMap((step): StepState | [] => {
     const { name, unit, service } = step;
     const facts = unitIn(snapshot, unit);
-    const found = snapshot && facts && judgeStep(step, facts, snapshot, nowMs);
-    if (found === undefined) return [];
-    const known = before.find((other) => other.unit === unit && other.state === found.state);
-    return { name, unit, service, ...found, sinceMs: known?.sinceMs ?? nowMs };
+    const problem = snapshot && facts && evaluateStep(step, facts, snapshot, nowMs);
+    if (problem === undefined) return [];
+    const previousStep = previousSteps.find((other) => other.unit === unit && other.state === problem.state);
+    return { name, unit, service, ...problem, sinceMs: previousStep?.sinceMs ?? nowMs };
   });
 
 /** How long a member may take to notice that its step has succeeded, ms. */
@@ -171,11 +171,11 @@ export const findFailedUnits = (
     !ignoredUnits.has(unit) && !containers.has(checkedContainer(unit) ?? '');
   const failed = snapshot.units.filter(hasFailed).map(({ unit }) => unit);
   const watched = failed.filter(isReported);
-  const listed = host?.failedUnits ?? [];
-  const isOther = (name: UnitName): boolean => unitIn(snapshot, name) === undefined;
-  const others = listed.filter(isOther).filter(isReported);
+  const listedByHost = host?.failedUnits ?? [];
+  const isUnwatched = (name: UnitName): boolean => unitIn(snapshot, name) === undefined;
+  const unwatched = listedByHost.filter(isUnwatched).filter(isReported);
   const isListIncomplete =
-    (isSystemDegraded(snapshot) && failed.length + listed.length === 0) ||
-    (listed.length >= FAILED_UNITS_KEPT && others.length === 0);
-  return { watched, others: isListIncomplete ? undefined : others };
+    (isSystemDegraded(snapshot) && failed.length + listedByHost.length === 0) ||
+    (listedByHost.length >= FAILED_UNITS_KEPT && unwatched.length === 0);
+  return { watched, others: isListIncomplete ? undefined : unwatched };
 };

@@ -15,12 +15,17 @@ export const failingFronts = ({ checks }: Pick<InstanceState, 'checks'>): readon
 export const frontFailingEverywhere = (
   members: readonly Pick<InstanceState, 'checks' | 'verdict' | 'reason'>[],
 ): CheckState | undefined => {
-  const [first, ...others] = members
-    .filter((one) => one.verdict !== 'down' && one.reason?.kind !== 'node-unreachable' && !isStandby(one))
+  const [firstMemberChecks, ...otherMembersChecks] = members
+    .filter(
+      (member) =>
+        member.verdict !== 'down' && member.reason?.kind !== 'node-unreachable' && !isStandby(member),
+    )
     .map(failingFronts);
   // A drained backend alone is no outage: it may be the idle half of a blue/green pair.
-  if (first?.every(({ front }) => front === 'drained')) return undefined;
-  return first?.find(({ name }) => others.every((checks) => checks.some((one) => one.name === name)));
+  if (firstMemberChecks?.every(({ front }) => front === 'drained')) return undefined;
+  return firstMemberChecks?.find(({ name }) =>
+    otherMembersChecks.every((checks) => checks.some((one) => one.name === name)),
+  );
 };
 
 /** True if the unit runs but a page times out. It may only be waiting for its backend, so it is not shown as down. */

@@ -32,7 +32,7 @@ const NEARLY_FULL_SHARE = 1 / 10;
 const NEARLY_FULL_KIB = 1024 * 1024;
 /** A clock offset of this size or more disturbs certificates, leases and the order of log lines, ms. */
 const CLOCK_LIMIT_MS = 5000;
-type HostAnswers = Pick<HostHistory, 'now' | 'before' | 'between'>;
+type HostReadings = Pick<HostHistory, 'now' | 'before' | 'between'>;
 type HostShortages = Pick<HostHistory, 'now' | 'lacks'>;
 
 const isWithin = (path: string, mount: string): boolean =>
@@ -45,12 +45,12 @@ export const mountAbove = (
 ): string | undefined =>
   [...fileSystems.flatMap(({ mounts }) => mounts), ...remoteMounts]
     .filter((mount) => isWithin(path, mount))
-    .toSorted((one, other) => other.length - one.length)[0];
+    .toSorted((a, b) => b.length - a.length)[0];
 
 /** The local file system that holds a folder; undefined if the folder is on a remote or hanging mount. */
 const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => {
-  const linked = host.linkedFolders?.find(({ folder }) => folder === path);
-  const mount = linked?.mount ?? mountAbove(path, host) ?? '';
+  const symlinked = host.linkedFolders?.find(({ folder }) => folder === path);
+  const mount = symlinked?.mount ?? mountAbove(path, host) ?? '';
   // A hanging mount is missing from `fileSystems`, and the mount above it must not be mistaken for it.
   if (host.hangingPaths?.some((hanging) => isWithin(path, hanging) && isWithin(hanging, mount)))
     return undefined;
@@ -58,29 +58,30 @@ const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => 
 };
 
 /** The time until the file system is full at its recent rate, ms; undefined beyond `FILLING_HORIZON_MS`. */
-const fullInMs = (fileSystem: FileSystem, { now, before }: HostAnswers): number | undefined => {
+const fullInMs = (fileSystem: FileSystem, { now, before }: HostReadings): number | undefined => {
   const [mount] = fileSystem.mounts;
-  const old = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
-  if (before === undefined || old === undefined || now.atMs - before.atMs < SLOPE_MS) return undefined;
-  const perMs = (old.freeKib - fileSystem.freeKib) / (now.atMs - before.atMs);
-  const ms = perMs > 0 ? fileSystem.freeKib / perMs : Number.POSITIVE_INFINITY;
+  const earlierReading = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
+  if (before === undefined || earlierReading === undefined || now.atMs - before.atMs < SLOPE_MS)
+    return undefined;
+  const kibPerMs = (earlierReading.freeKib - fileSystem.freeKib) / (now.atMs - before.atMs);
+  const ms = kibPerMs > 0 ? fileSystem.freeKib / kibPerMs : Number.POSITIVE_INFINITY;
   if (ms > FILLING_HORIZON_MS) return undefined;
   // The estimate is rounded, so that its text does not change at each reading.
   const stepMs = ms < HOUR_MS ? HOUR_MS / 6 : HOUR_MS;
   return Math.max(1, Math.floor(ms / stepMs)) * stepMs;
 };
 
-const usedUp = ({ freeKib, sizeKib, freeInodes }: FileSystem): 'full' | 'no-inodes' | undefined => {
+const exhaustionOf = ({ freeKib, sizeKib, freeInodes }: FileSystem): 'full' | 'no-inodes' | undefined => {
   if (freeKib <= Math.min(FULL_KIB, sizeKib * FULL_SHARE)) return 'full';
   return freeInodes === 0 ? 'no-inodes' : undefined;
 };
 
 const diskProblemOf = (
   fileSystem: FileSystem,
-  history: HostAnswers,
+  history: HostReadings,
 ): Pick<DiskFault, 'kind' | 'ms' | 'isChosen'> | undefined => {
   if (fileSystem.isReadOnly) return { kind: 'read-only', ...(fileSystem.isChosen && { isChosen: true }) };
-  const kind = usedUp(fileSystem);
+  const kind = exhaustionOf(fileSystem);
   if (kind !== undefined) return { kind };
   const ms = fullInMs(fileSystem, history);
   return ms === undefined ? undefined : { kind: 'filling', ms };
@@ -89,7 +90,7 @@ const diskProblemOf = (
 /** All writable file systems of a node that have no space or no inodes left, whether or not a service uses them. */
 export const usedUpDisks = ({ fileSystems }: HostFacts): readonly DiskFault[] =>
   fileSystems.flatMap((fileSystem): DiskFault[] => {
-    const kind = fileSystem.isReadOnly ? undefined : usedUp(fileSystem);
+    const kind = fileSystem.isReadOnly ? undefined : exhaustionOf(fileSystem);
     return kind === undefined ? [] : [{ kind, mount: fileSystem.mounts[0] ?? '/', services: [] }];
   });
 
@@ -97,17 +98,23 @@ export const usedUpDisks = ({ fileSystems }: HostFacts): readonly DiskFault[] =>
  * The median offset of all clocks from the console's clock, ms, which serves as the correct time. The console's own
  * clock is one of them: if all nodes agree against it, it is the wrong one. In a tie, the offset closer to zero wins.
  */
-export const commonClockMs = (hosts: Iterable<HostAnswers>, nowMs: number): number => {
-  const all = [0, ...[...hosts].flatMap((host) => (isFresh(host, nowMs) ? (host.now.clockMs ?? []) : []))];
-  if (all.every((ms) => Math.abs(ms) < CLOCK_LIMIT_MS)) return 0;
-  const sorted = all.toSorted((one, other) => one - other);
-  const middle = [sorted[Math.floor((all.length - 1) / 2)] ?? 0, sorted[Math.floor(all.length / 2)] ?? 0];
-  return middle.toSorted((one, other) => Math.abs(one) - Math.abs(other))[0] ?? 0;
+export const commonClockMs = (hosts: Iterable<HostReadings>, nowMs: number): number => {
+  const offsetsMs = [
+    0,
+    ...[...hosts].flatMap((host) => (isFresh(host, nowMs) ? (host.now.clockMs ?? []) : [])),
+  ];
+  if (offsetsMs.every((ms) => Math.abs(ms) < CLOCK_LIMIT_MS)) return 0;
+  const sorted = offsetsMs.toSorted((a, b) => a - b);
+  const mediansMs = [
+    sorted[Math.floor((offsetsMs.length - 1) / 2)] ?? 0,
+    sorted[Math.floor(offsetsMs.length / 2)] ?? 0,
+  ];
+  return mediansMs.toSorted((a, b) => Math.abs(a) - Math.abs(b))[0] ?? 0;
 };
 
 /** A fault if the node's clock is too far from `commonMs`, the result of `commonClockMs`. */
 export const clockFaultsOf = (
-  history: HostAnswers | undefined,
+  history: HostReadings | undefined,
   commonMs: number,
   nowMs: number,
 ): readonly ClockFault[] => {
@@ -116,14 +123,14 @@ export const clockFaultsOf = (
   return Math.abs(ms) >= CLOCK_LIMIT_MS ? [{ kind: 'clock', ms }] : [];
 };
 
-const isLacking = (lack: ScarceResource, history: HostShortages | undefined, nowMs: number): boolean =>
-  history?.lacks?.includes(lack) === true && isFresh(history, nowMs);
+const isExhausted = (resource: ScarceResource, history: HostShortages | undefined, nowMs: number): boolean =>
+  history?.lacks?.includes(resource) === true && isFresh(history, nowMs);
 
 export const memoryFaultsOf = (history: HostShortages | undefined, nowMs: number): readonly MemoryFault[] =>
-  isLacking('memory', history, nowMs) ? [{ kind: 'memory' }] : [];
+  isExhausted('memory', history, nowMs) ? [{ kind: 'memory' }] : [];
 
 /** One fault for each path on which `df` hangs. A folder is left out if the mount above it hangs, too. */
-export const hangFaultsOf = (history: HostAnswers | undefined, nowMs: number): readonly HangFault[] => {
+export const hangFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly HangFault[] => {
   const paths = history !== undefined && isFresh(history, nowMs) ? history.now.hangingPaths : undefined;
   if (paths?.length === 0) return [{ kind: 'hanging' }];
   return (paths ?? [])
@@ -133,7 +140,7 @@ export const hangFaultsOf = (history: HostAnswers | undefined, nowMs: number): r
 
 /** The node's CPU is overloaded. That is no fault by itself: a healthy node may work to capacity. */
 export const isOverloaded = (history: HostShortages | undefined, nowMs: number): boolean =>
-  isLacking('cpu', history, nowMs);
+  isExhausted('cpu', history, nowMs);
 
 /** The fault is a disk that is full or read-only, and not on purpose. */
 export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
@@ -143,7 +150,7 @@ export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
 const IGNORED_MOUNTS = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
 
 /** The writable file systems with little space left, including those in memory. */
-export const nearlyFullDisks = (history: HostAnswers | undefined, nowMs: number): readonly FileSystem[] =>
+export const nearlyFullDisks = (history: HostReadings | undefined, nowMs: number): readonly FileSystem[] =>
   (history !== undefined && isFresh(history, nowMs) ? history.now.fileSystems : []).filter(
     ({ mounts: [mount = '/'], isReadOnly, freeKib, sizeKib }) =>
       !isReadOnly &&
@@ -153,7 +160,7 @@ export const nearlyFullDisks = (history: HostAnswers | undefined, nowMs: number)
 
 /** The faults of the file systems that hold these services' data, then any others that are full or read-only. */
 export const diskFaultsOf = (
-  history: HostAnswers | undefined,
+  history: HostReadings | undefined,
   services: readonly Service[],
   nowMs: number,
 ): readonly DiskFault[] => {
@@ -161,18 +168,26 @@ export const diskFaultsOf = (
   const servicesByFileSystem = Map.groupBy(services, (service) =>
     fileSystemOf(dataFolder(service), history.now),
   );
-  const faultOf = (fileSystem: FileSystem | undefined, users: readonly Service[] = []): DiskFault | [] => {
-    const found = fileSystem && diskProblemOf(fileSystem, history);
-    return found
-      ? { ...found, mount: fileSystem.mounts[0] ?? '/', services: users.map(({ name }) => name) }
+  const faultOf = (
+    fileSystem: FileSystem | undefined,
+    servicesOnDisk: readonly Service[] = [],
+  ): DiskFault | [] => {
+    const problem = fileSystem && diskProblemOf(fileSystem, history);
+    return problem
+      ? { ...problem, mount: fileSystem.mounts[0] ?? '/', services: servicesOnDisk.map(({ name }) => name) }
       : [];
   };
-  const others = history.now.fileSystems
-    .filter((one) => !servicesByFileSystem.has(one) && !IGNORED_MOUNTS.test(one.mounts[0] ?? '/'))
-    .flatMap((one) => faultOf(one));
+  const otherDiskFaults = history.now.fileSystems
+    .filter(
+      (fileSystem) =>
+        !servicesByFileSystem.has(fileSystem) && !IGNORED_MOUNTS.test(fileSystem.mounts[0] ?? '/'),
+    )
+    .flatMap((fileSystem) => faultOf(fileSystem));
   return [
-    ...[...servicesByFileSystem].flatMap(([one, users]) => faultOf(one, users)),
-    ...others.filter(takesNoWrites),
+    ...[...servicesByFileSystem].flatMap(([fileSystem, servicesOnDisk]) =>
+      faultOf(fileSystem, servicesOnDisk),
+    ),
+    ...otherDiskFaults.filter(takesNoWrites),
   ];
 };
 

@@ -1,7 +1,7 @@
 /**
- * Types for the inputs and intermediate results of judging a cluster's health. An instance is one service on one node,
- * a check is a probe of an instance, and a snapshot is the state of a node's systemd units at one poll. A `NodeContext`
- * is computed once per node, and is then used to judge each instance on that node.
+ * Types for the inputs and intermediate results of evaluating a cluster's health. An instance is one service on one
+ * node, a check is a probe of an instance, and a snapshot is the state of a node's systemd units at one poll. A
+ * `NodeContext` is computed once per node, and is then used to evaluate each instance on that node.
  */
 
 import type { BalancerReading } from '../../model/backends.ts';
@@ -26,11 +26,11 @@ import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
 import type { JudgedCheck } from './check-verdict.ts';
 
 export type JudgeInput = ObservedCluster & {
-  /** Wall time of the judgement, ms. */
+  /** Wall time of the evaluation, ms. */
   readonly nowMs: number;
-  /** The previous judgement. Unchanged parts keep their timestamps and remain the same objects. */
+  /** The previous evaluation. Unchanged parts keep their timestamps and remain the same objects. */
   readonly previous?: ClusterHealth | undefined;
-  /** The facts are hypothetical: there will be no further poll, so silence is judged at once. */
+  /** The facts are hypothetical: there will be no further poll, so silence is evaluated at once. */
   readonly isHypothetical?: true;
 };
 
@@ -97,7 +97,7 @@ export type InstanceInput = {
   readonly clock: readonly ClockReading[];
   readonly options: JudgeOptions;
   readonly nowMs: number;
-  /** The same instance in the previous judgement. */
+  /** The same instance in the previous evaluation. */
   readonly before: InstanceState | undefined;
 };
 

@@ -1,12 +1,13 @@
 /**
- * Judges one instance (one service on one node) from its own facts, before its peers and dependencies are considered.
- * Its health checks decide first. When they get no answer, the snapshot of the node's systemd units says why. A missing
- * first-boot step, a full disk or a stuck process then replaces the reason where it explains more. Pure.
+ * Evaluates one instance (one service on one node) from its own facts, before its peers and dependencies are
+ * considered. Its health checks decide first. When they get no answer, the snapshot of the node's systemd units says
+ * why. A missing first-boot step, a full disk or a stuck process then replaces the reason where it explains more. Pure.
  */
 
 import { readAnswer } from '../../facts/answer.ts';
 import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
+import type { InnerFault } from '../../model/inside.ts';
 import { unitNotes } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { note, type Reason } from '../../model/reason.ts';
@@ -77,7 +78,7 @@ const withoutStalePass = (input: InstanceInput, check: JudgedCheck): JudgedCheck
   return isPassOutdated || isSilent ? asSilenced(check) : check;
 };
 
-/** An instance's state with the extra fields that later stages of the judgement need. */
+/** An instance's state with the extra fields that later stages of the evaluation need. */
 export type JudgedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
   Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> & {
     readonly brokenLinks: readonly ServiceName[];
@@ -98,34 +99,33 @@ const unitVerdictOf = (input: InstanceInput, unit: UnitFacts | undefined): Insta
     ? undefined
     : judgeUnit(input.service, unit, input.snapshot, input.nowMs);
 
-/** A service without checks is judged by its unit alone. */
-const judgeWithoutChecks = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict => {
+/** A unit that takes longer to stop is reported although it still answers. */
+const LONG_STOP_MS = 10_000;
+
+/** A service without checks is evaluated by its unit alone. */
+const evaluateWithoutChecks = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict => {
   if (unit === undefined) return plainVerdict('unknown', { kind: 'unchecked' });
   if (isUnreadable(unit)) return plainVerdict('unknown', { kind: 'unit-note', how: 'unreadable' });
   // A brief stop of a system service or a job is usually part of a restart, or the job's normal end.
   const stop = isStopping(unit) && input.snapshot && stopping(unit, input.snapshot, input.snapshot.atMs);
   if (stop && isSystemOrJob(input.service) && (stop.elapsedMs ?? Infinity) < LONG_STOP_MS)
     return plainVerdict('ok', undefined);
-  return (
-    unitVerdictOf(input, unit) ??
-    (isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job
-      ? plainVerdict('ok', input.service.job && isIdle(unit) ? undefined : contradiction(unit))
-      : plainVerdict('unknown', note(unit.active, { label: unit.active })))
-  );
+  const unitVerdict = unitVerdictOf(input, unit);
+  if (unitVerdict !== undefined) return unitVerdict;
+  const isExpectedState = isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job;
+  if (!isExpectedState) return plainVerdict('unknown', note(unit.active, { label: unit.active }));
+  return plainVerdict('ok', input.service.job && isIdle(unit) ? undefined : contradiction(unit));
 };
-
-/** A unit that takes longer to stop is reported although it still answers. */
-const LONG_STOP_MS = 10_000;
 
 /** The verdict for an instance that still answers although its unit keeps crashing or is slow to stop. */
 const verdictIfEnding = (
   { service, snapshot, nowMs }: InstanceInput,
   results: readonly JudgedCheck[],
 ): InstanceVerdict | undefined => {
-  const answers = results.filter(({ status }) => status === 'passing' || status === 'answering');
-  const answeredMs = Math.max(...answers.map(({ readAtMs = 0 }) => readAtMs));
+  const responding = results.filter(({ status }) => status === 'passing' || status === 'answering');
+  const respondedMs = Math.max(...responding.map(({ readAtMs = 0 }) => readAtMs));
   // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
-  const validSnapshot = answers.length === 0 ? undefined : freshPoll(snapshot, answeredMs);
+  const validSnapshot = responding.length === 0 ? undefined : freshPoll(snapshot, respondedMs);
   const unit = unitIn(validSnapshot, service.unit);
   if (validSnapshot === undefined || unit === undefined) return undefined;
   if (isCrashing(unit)) return judgeUnit(service, unit, validSnapshot, nowMs);
@@ -137,9 +137,34 @@ const verdictIfEnding = (
 };
 
 /** A check may tolerate more failures than usual. It still confirms another check's silence after the usual number. */
-const keepsSilent = ({ checks, options }: InstanceInput, { state }: JudgedCheck): boolean => {
+const confirmsSilence = ({ checks, options }: InstanceInput, { state }: JudgedCheck): boolean => {
   const { failuresInRow = 0, lastAnswer } = checks.get(state.id) ?? {};
   return state.reason?.kind === 'failing' && lastAnswer === undefined && failuresInRow >= options.fall;
+};
+
+/** The verdict when checks are silent or have no result yet, so that systemd's state of the unit may decide. */
+const evaluateWithoutResponses = (
+  input: InstanceInput,
+  results: readonly JudgedCheck[],
+  unit: UnitFacts | undefined,
+): InstanceVerdict => {
+  const hasPassingCheck = results.some((check) => check.status === 'passing');
+  const unitVerdict = hasPassingCheck ? undefined : unitVerdictOf(input, unit);
+  const checkWithoutData = results.find((check) => check.status === 'unseen' || check.status === 'stale');
+  if (checkWithoutData !== undefined) {
+    // When the checks are replaced, a fault that systemd still reports stays until the new ones have been polled.
+    const isUnchanged = [unitVerdict?.verdict, 'blocked'].includes(input.before?.verdict ?? 'unknown');
+    if (unitVerdict !== undefined && isUnchanged && checkWithoutData.status === 'unseen') return unitVerdict;
+    return plainVerdict('unknown', checkWithoutData.state.reason);
+  }
+  if (unitVerdict !== undefined) return unitVerdict;
+  const silent = results.filter((check) => check.status === 'silent');
+  const pending = results.find(
+    (check) => check.status === 'pending' && !(silent.length > 0 && confirmsSilence(input, check)),
+  );
+  if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
+  const mayBeSymptom = silent.every((check) => check.mayBeSymptom);
+  return { ...plainVerdict('down', silent[0]?.state.reason), mayBeSymptom };
 };
 
 /**
@@ -147,17 +172,17 @@ const keepsSilent = ({ checks, options }: InstanceInput, { state }: JudgedCheck)
  * wrongly. If none passes, systemd's state of the unit decides, and the instance is `down` if systemd sees nothing
  * wrong.
  */
-const judgeChecksAndUnit = (
+const evaluateChecksAndUnit = (
   input: InstanceInput,
   results: readonly JudgedCheck[],
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
   // The kernel accepts connections for a frozen unit, so that a check of its port passes.
-  if (results.length === 0 || unit?.isFrozen) return judgeWithoutChecks(input, unit);
+  if (results.length === 0 || unit?.isFrozen) return evaluateWithoutChecks(input, unit);
   if (unit && isFailing(unit) && input.nodeContext.displaced.includes(input.service.name))
-    return judgeWithoutChecks(input, unit);
-  const ending = verdictIfEnding(input, results);
-  if (ending !== undefined) return ending;
+    return evaluateWithoutChecks(input, unit);
+  const endingVerdict = verdictIfEnding(input, results);
+  if (endingVerdict !== undefined) return endingVerdict;
   const failing = results.filter((check) => check.status === 'answering' || check.status === 'silent');
   const silent = results.filter((check) => check.status === 'silent');
   const passing = results.filter((check) => check.status === 'passing');
@@ -169,32 +194,18 @@ const judgeChecksAndUnit = (
   const graceVerdict = awaitingFirstPoll(input, results) ?? (unit && judgeIfStarting(input, unit, results));
   if (graceVerdict !== undefined) return graceVerdict;
 
-  const hasWrongAnswer = failing.length > silent.length;
-  if (hasWrongAnswer || (silent.length > 0 && passing.length > 0)) {
+  const hasWrongResponse = failing.length > silent.length;
+  if (hasWrongResponse || (silent.length > 0 && passing.length > 0)) {
     const reason = joinChecks(failing, results.length);
     // A failing dependency can make a request hang, but cannot close the service's port.
     const mayBeSymptom =
-      (hasWrongAnswer || !failing.some(isRefused)) && failing.every((check) => check.mayBeSymptom);
+      (hasWrongResponse || !failing.some(isRefused)) && failing.every((check) => check.mayBeSymptom);
     return { verdict: 'degraded', reason, mayBeSymptom, hasTimeToStart: false };
   }
-  const unknown = results.find((check) => check.status === 'unseen' || check.status === 'stale');
-  const unitVerdict = passing.length === 0 ? unitVerdictOf(input, unit) : undefined;
-  if (unknown !== undefined) {
-    // When the checks are replaced, a fault that systemd still reports stays until the new ones have been polled.
-    const isSame = [unitVerdict?.verdict, 'blocked'].includes(input.before?.verdict ?? 'unknown');
-    return (
-      (isSame && unknown.status === 'unseen' && unitVerdict) || plainVerdict('unknown', unknown.state.reason)
-    );
-  }
-  if (unitVerdict !== undefined) return unitVerdict;
-  const pending = results.find(
-    (check) => check.status === 'pending' && !(silent.length > 0 && keepsSilent(input, check)),
-  );
-  if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
-  const mayBeSymptom = silent.every((check) => check.mayBeSymptom);
-  return { ...plainVerdict('down', silent[0]?.state.reason), mayBeSymptom };
+  return evaluateWithoutResponses(input, results, unit);
 };
 
+/** The replication role that each role in a process title stands for. */
 const FIXED_ROLES = { leader: 'primary', follower: 'standby', candidate: 'standby' } as const;
 
 const highest = (values: readonly number[]): number | undefined =>
@@ -221,20 +232,22 @@ const okLabel = (
  */
 const withDiskFault = (
   { nodeContext, service }: InstanceInput,
-  judged: InstanceVerdict,
+  baseVerdict: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
   const fault = nodeContext.hostFaults
     .filter((one) => 'mount' in one)
     .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
-  if (fault === undefined) return judged;
+  if (fault === undefined) return baseVerdict;
   const reason = { kind: 'host', fault } as const;
-  const isDown = judged.verdict === 'down' && unit !== undefined;
-  if (isDown && isFailing(unit)) return { ...judged, reason };
-  if (fault.isChosen) return judged;
-  if (judged.verdict === 'ok') return plainVerdict('degraded', reason);
+  const isDown = baseVerdict.verdict === 'down' && unit !== undefined;
+  if (isDown && isFailing(unit)) return { ...baseVerdict, reason };
+  if (fault.isChosen) return baseVerdict;
+  if (baseVerdict.verdict === 'ok') return plainVerdict('degraded', reason);
   const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
-  return hangs || (judged.verdict === 'degraded' && judged.mayBeSymptom) ? { ...judged, reason } : judged;
+  return hangs || (baseVerdict.verdict === 'degraded' && baseVerdict.mayBeSymptom)
+    ? { ...baseVerdict, reason }
+    : baseVerdict;
 };
 
 /** A warning about a healthy instance, the most urgent one first; usually undefined. */
@@ -243,9 +256,9 @@ const warningOf = (
   unit: UnitFacts | undefined,
   notAfterMs: number | undefined,
 ): Reason | undefined => {
-  const leftMs = (notAfterMs ?? Infinity) - input.nowMs;
-  if (notAfterMs !== undefined && leftMs <= input.options.certificateWarnMs)
-    return { kind: 'certificate-ends', hasExpired: leftMs <= 0, ms: shownAgeMs(Math.abs(leftMs)) };
+  const remainingMs = (notAfterMs ?? Infinity) - input.nowMs;
+  if (notAfterMs !== undefined && remainingMs <= input.options.certificateWarnMs)
+    return { kind: 'certificate-ends', hasExpired: remainingMs <= 0, ms: shownAgeMs(Math.abs(remainingMs)) };
   const step = faultyStep(input.nodeContext.steps, input.service.name);
   if (step !== undefined) return note(`ok, but ${step.name} ${reasonText(step.reason)}`);
   // A disabled unit is reported in a later stage, because that matters only if its peers are enabled.
@@ -272,11 +285,11 @@ export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
  */
 const raftSince = (
   { raft, clusterSize, raftSeenMs }: Pick<JudgedInstance, 'raft' | 'clusterSize' | 'raftSeenMs'>,
-  before: InstanceState | undefined,
+  previous: InstanceState | undefined,
 ): number | undefined => {
-  const isSame = before?.raft === raft && before?.clusterSize === clusterSize;
-  if (!isSame || before?.raftSinceMs === undefined) return raftSeenMs;
-  return Math.min(before.raftSinceMs, raftSeenMs ?? Infinity);
+  const isSame = previous?.raft === raft && previous?.clusterSize === clusterSize;
+  if (!isSame || previous?.raftSinceMs === undefined) return raftSeenMs;
+  return Math.min(previous.raftSinceMs, raftSeenMs ?? Infinity);
 };
 
 const isRefused = ({ status, state: { reason } }: JudgedCheck): boolean =>
@@ -303,10 +316,10 @@ const membershipOf = (
   'raft' | 'clusterSize' | 'raftSeenMs' | 'raftSinceMs' | 'mayBeSteppingDown' | 'voteless'
 > => {
   // A member that keeps crashing has no vote to count on, even while it answers.
-  const withRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
+  const checksWithRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
     (check) => check.raft !== undefined && !(isUnhealthyLeader(service, check) && results.some(isRefused)),
   );
-  const { raft, readAtMs: raftSeenMs } = withRole.at(-1) ?? {};
+  const { raft, readAtMs: raftSeenMs } = checksWithRole.at(-1) ?? {};
   const clusterSize = results.findLast((check) => check.clusterSize !== undefined)?.clusterSize;
   const role = service.quorum && (raft ?? lastRole(facts));
   return {
@@ -314,13 +327,13 @@ const membershipOf = (
     clusterSize,
     raftSeenMs,
     raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, before),
-    mayBeSteppingDown: withRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
+    mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
     voteless: (role !== undefined && isVotelessRole(role)) || undefined,
   };
 };
 
 /** The check's last poll brought back a problem: a wrong answer, or a refusal. */
-const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCheck): boolean => {
+const respondsUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCheck): boolean => {
   const last = checks.get(state.id)?.last;
   if (last === undefined) return false;
   // A first pass after silence is not a problem.
@@ -328,88 +341,111 @@ const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCh
 };
 
 /** True if the unit is disabled, and has been so since it was first seen running. */
-const wasNeverEnabled = (unit: UnitFacts | undefined, before: boolean | undefined): boolean | undefined =>
-  unit === undefined ? before : isDisabled(unit) && (before ?? isUp(unit));
+const wasNeverEnabled = (
+  unit: UnitFacts | undefined,
+  previousValue: boolean | undefined,
+): boolean | undefined =>
+  unit === undefined ? previousValue : isDisabled(unit) && (previousValue ?? isUp(unit));
 
-/**
- * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
- * instance does not change.
- */
-const judgeInstance = (input: InstanceInput): JudgedInstance => {
-  const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
-  const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
-  const probed = checkIds.map((check) => {
-    const name = check.slice(`${id}#`.length);
-    return withoutStalePass(input, judgeCheck(check, name, input.checks.get(check), options, nowMs));
-  });
-  const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
-  const results = withLostBackends(input, unit, probed);
+/** The verdict from the checks and systemd, refined by boot steps, faults inside the unit, disks and processes. */
+const verdictFromAllFacts = (
+  input: InstanceInput,
+  results: readonly JudgedCheck[],
+  unit: UnitFacts | undefined,
+  innerFault: InnerFault | undefined,
+): InstanceVerdict => {
+  const { nodeContext } = input;
   const fromChecks = nodeContext.reachable
-    ? withStepFault(input, judgeChecksAndUnit(input, results, unit), unit)
+    ? withStepFault(input, evaluateChecksAndUnit(input, results, unit), unit)
     : plainVerdict('unknown', {
         kind: 'node-unreachable',
         ...(nodeContext.power && { power: nodeContext.power }),
       });
   // While the cause of the silence is undecided, neither the silence nor an older answer counts.
   const isUndecided = nodeContext.reachable && nodeContext.isUndecided && fromChecks.verdict !== 'ok';
-  const { role, fault } = readingOf(input, unit);
   // The checks are merely unanswered if neither an answer nor systemd's state of the unit shows a problem.
   const isOnlySilent =
-    isUndecided && !results.some((check) => answersUnhealthy(input, check)) && !unitVerdictOf(input, unit);
-  const current = isOnlySilent
-    ? plainVerdict('unknown', { kind: 'asked-again' })
-    : withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, fault), unit), unit);
-  const oldMs = current.verdict === 'ok' ? oldAnswerMs(input) : undefined;
-  const judged =
-    oldMs === undefined ? current : plainVerdict('unknown', { kind: 'stale', ageMs: shownAgeMs(oldMs) });
-  const isOk = judged.verdict === 'ok';
-  const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
+    isUndecided && !results.some((check) => respondsUnhealthy(input, check)) && !unitVerdictOf(input, unit);
+  if (isOnlySilent) return plainVerdict('unknown', { kind: 'asked-again' });
+  return withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, innerFault), unit), unit);
+};
+
+const earliestCertificateExpiryMs = (facts: readonly CheckFacts[]): number | undefined => {
   const expiryTimes = facts.flatMap(
     ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
   );
-  const notAfterMs = expiryTimes.length === 0 ? undefined : Math.min(...expiryTimes);
-  const polled = probed.filter((check) => check.status !== 'unseen');
+  return expiryTimes.length === 0 ? undefined : Math.min(...expiryTimes);
+};
+
+/**
+ * Evaluates one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
+ * instance does not change.
+ */
+const evaluateSingleUnit = (input: InstanceInput): JudgedInstance => {
+  const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
+  const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
+  const probeResults = checkIds.map((check) => {
+    const name = check.slice(`${id}#`.length);
+    return withoutStalePass(input, judgeCheck(check, name, input.checks.get(check), options, nowMs));
+  });
+  const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
+  const results = withLostBackends(input, unit, probeResults);
+  const { role, fault } = readingOf(input, unit);
+  const latestVerdict = verdictFromAllFacts(input, results, unit, fault);
+  const outdatedAgeMs = latestVerdict.verdict === 'ok' ? oldAnswerMs(input) : undefined;
+  const result =
+    outdatedAgeMs === undefined
+      ? latestVerdict
+      : plainVerdict('unknown', { kind: 'stale', ageMs: shownAgeMs(outdatedAgeMs) });
+  const isOk = result.verdict === 'ok';
+  const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
+  const notAfterMs = earliestCertificateExpiryMs(facts);
+  const polledChecks = probeResults.filter((check) => check.status !== 'unseen');
 
   const newestPollMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
-  const everyMs = signalsEveryMs(service, options);
+  const intervalMs = signalsEveryMs(service, options);
   return {
     id,
     service: service.name,
     node,
-    verdict: judged.verdict,
-    word: isOk ? okLabel(service, unit, latencyMs) : reasonCell(judged.reason),
-    reason: isOk ? (judged.reason ?? warningOf(input, unit, notAfterMs)) : judged.reason,
-    mayBeSymptom: judged.mayBeSymptom,
-    hasTimeToStart: judged.hasTimeToStart,
+    verdict: result.verdict,
+    word: isOk ? okLabel(service, unit, latencyMs) : reasonCell(result.reason),
+    reason: isOk ? (result.reason ?? warningOf(input, unit, notAfterMs)) : result.reason,
+    mayBeSymptom: result.mayBeSymptom,
+    hasTimeToStart: result.hasTimeToStart,
     unreachable: !nodeContext.reachable && !nodeContext.isUndecided,
-    overdue: nodeContext.allTimedOut && judged.verdict === 'down' && unit !== undefined && isUp(unit),
-    stale: oldMs !== undefined || (polled.length > 0 && polled.every((check) => check.status === 'stale')),
+    overdue: nodeContext.allTimedOut && result.verdict === 'down' && unit !== undefined && isUp(unit),
+    stale:
+      outdatedAgeMs !== undefined ||
+      (polledChecks.length > 0 && polledChecks.every((check) => check.status === 'stale')),
     checks: results.map((check) => check.state),
     brokenLinks: results.flatMap((check) => check.brokenLinks),
     insecure: facts.some((one) => one.last?.insecure === true),
     latencyMs,
     certificateNotAfterMs: notAfterMs,
     unit,
-    left: judged.left,
-    unmet: judged.unmet,
-    ageMs: oldMs ?? (newestPollMs && Math.floor(Math.max(0, nowMs - newestPollMs) / everyMs) * everyMs),
+    left: result.left,
+    unmet: result.unmet,
+    ageMs:
+      outdatedAgeMs ??
+      (newestPollMs && Math.floor(Math.max(0, nowMs - newestPollMs) / intervalMs) * intervalMs),
     wasNeverEnabled: wasNeverEnabled(unit, input.before?.wasNeverEnabled),
-    provenMs: unit && provenStart(input, unit, current.verdict === 'ok'),
+    provenMs: unit && provenStart(input, unit, latestVerdict.verdict === 'ok'),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
-    ...membershipOf(input, judged.verdict, facts, results),
-    ...(role && judged.verdict !== 'down' && { raft: role }),
+    ...membershipOf(input, result.verdict, facts, results),
+    ...(role && result.verdict !== 'down' && { raft: role }),
     fixedRole: role ? FIXED_ROLES[role] : input.before?.fixedRole,
   };
 };
 
 /**
- * Judges an instance that may consist of several units. One unit represents it: a running one if there is any, else the
- * worst. If some units are down while others run, the instance is degraded.
+ * Evaluates an instance that may consist of several units. One unit represents it: a running one if there is any, else
+ * the worst. If some units are down while others run, the instance is degraded.
  */
 export const judgeInstanceUnits = (input: InstanceInput): JudgedInstance => {
   const { service, nowMs } = input;
   const snapshot = hasSeveralUnits(service) ? freshPoll(input.snapshot, nowMs) : undefined;
-  if (snapshot === undefined) return judgeInstance(input);
+  if (snapshot === undefined) return evaluateSingleUnit(input);
   const units = inService(unitsOf(service, snapshot)).map((unit) => ({
     unit,
     unitVerdict: judgeProcess(input.nodeContext, unit) ?? judgeUnit(service, unit, snapshot, nowMs),
@@ -419,10 +455,10 @@ export const judgeInstanceUnits = (input: InstanceInput): JudgedInstance => {
     ({ unitVerdict }) => unitVerdict?.verdict === 'down' || unitVerdict?.verdict === 'late',
   );
   const worst = failing.find(({ unit }) => isFailing(unit)) ?? failing[0];
-  const others = units.filter((one) => !failing.includes(one));
-  const representative = others.find(({ unit }) => isUp(unit)) ?? others[0] ?? worst;
-  if (representative === undefined) return judgeInstance(input);
-  const instance = judgeInstance({ ...input, service: { ...service, unit: representative.unit.unit } });
+  const otherUnits = units.filter((one) => !failing.includes(one));
+  const representative = otherUnits.find(({ unit }) => isUp(unit)) ?? otherUnits[0] ?? worst;
+  if (representative === undefined) return evaluateSingleUnit(input);
+  const instance = evaluateSingleUnit({ ...input, service: { ...service, unit: representative.unit.unit } });
   const hasClearVerdict = ['ok', 'degraded', 'down'].includes(instance.verdict);
   if (worst === undefined || representative === worst || !hasClearVerdict) return instance;
   const first = { unit: worst.unit.unit, because: worst.unitVerdict?.reason };

@@ -1,8 +1,8 @@
 /**
- * Judges all services of a cluster, given that each instance (one service on one node) was already judged on its own.
- * Services are taken in dependency order, so that a failing dependency can mark its dependents as `blocked`. Within a
- * service, the instances are compared for replication, standby roles and quorum, and then combined into one verdict.
- * Pure.
+ * Evaluates all services of a cluster, given that each instance (one service on one node) was already evaluated on its
+ * own. Services are taken in dependency order, so that a failing dependency can mark its dependents as `blocked`.
+ * Within a service, the instances are compared for replication, standby roles and quorum, and then combined into one
+ * verdict. Pure.
  */
 
 import { ourTimeAt } from '../../facts/node-clock.ts';
@@ -14,6 +14,7 @@ import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/de
 import { dependentsOf, isHard, isSystemOrJob } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import type { Service } from '../../model/topology-schema.ts';
 import { ourSideFaultOf } from '../reasons/text.ts';
 import { withoutWorkingBackends } from './backends.ts';
 import {
@@ -37,7 +38,7 @@ import { hasBootGrace } from './power.ts';
 import { judgePrimaries } from './primaries.ts';
 import { isAsync, judgeQuorum, newestLeader } from './quorum.ts';
 import { withReplicaStates } from './replication.ts';
-import { judgeService } from './rollup.ts';
+import { judgeService, type ServiceVerdict } from './rollup.ts';
 import { withSplit } from './split.ts';
 
 /**
@@ -57,7 +58,7 @@ const lastWorkedMs = (
   return atMs === undefined ? 0 : atMs - intervalMs;
 };
 
-/** A judged service, with its instances in the order of their nodes. */
+/** An evaluated service, with its instances in the order of their nodes. */
 export type JudgedService = {
   readonly state: ServiceState;
   readonly members: readonly JudgedInstance[];
@@ -67,9 +68,9 @@ export type JudgedService = {
 const withDependencies = (
   instance: JudgedInstance,
   dependencyOrder: DependencyOrder,
-  judged: VerdictsSoFar,
+  verdicts: VerdictsSoFar,
 ): JudgedInstance => {
-  const blockedBy = blockerOf(instance, dependencyOrder, judged);
+  const blockedBy = blockerOf(instance, dependencyOrder, verdicts);
   if (blockedBy !== undefined) {
     // The loss of an optional dependency, such as a cache, only degrades an instance that still serves its callers.
     const isOnlyDegraded = dependencyOrder.helpful.includes(blockedBy.service) && !isNotServing(instance);
@@ -79,84 +80,106 @@ const withDependencies = (
     return { ...instance, verdict: 'blocked', word: 'blocked', reason, blockedBy };
   }
   if (instance.verdict !== 'ok') return instance;
-  const ignored = dependencyOrder.requires.find((name) => judged.onSameNode(name)?.verdict === 'down');
-  return ignored === undefined ? instance : { ...instance, reason: note(`ok, but ${ignored} is down`) };
+  const downRequirement = dependencyOrder.requires.find(
+    (name) => verdicts.onSameNode(name)?.verdict === 'down',
+  );
+  return downRequirement === undefined
+    ? instance
+    : { ...instance, reason: note(`ok, but ${downRequirement} is down`) };
 };
 
 /** "on node02, by Pacemaker". */
 const placementReason = (running: readonly JudgedInstance[], { manager }: Placed) =>
   note(`on ${listNodes(running.map(({ node }) => node))}${manager ? `, by ${manager}` : ''}`);
 
-/** Judges one service. `judgedSoFar` contains all services that it depends on. */
-const judgeServiceAndMembers = (
+/** The state of the service's quorum; undefined if it has none, or if all its instances are standbys. */
+const quorumOf = (
+  { topology, facts, options, nowMs, previous }: JudgeInput,
+  dependencyOrder: DependencyOrder,
+  voters: readonly JudgedInstance[],
+  serviceOf: VerdictsSoFar['service'],
+): ServiceState['quorum'] => {
+  const { service } = dependencyOrder;
+  if (service.quorum === undefined || voters.length === 0) return undefined;
+  const previousQuorum = previous?.services.get(service.name)?.quorum;
+  return judgeQuorum(service, voters, previousQuorum, nowMs - facts.startedAtMs, {
+    hasGrace: hasBootGrace(options),
+    hasUnreadNodes: topology.unreadNodes !== undefined,
+    needsLostQuorum: needsLostQuorum(dependencyOrder, serviceOf),
+  });
+};
+
+/** The service is down if a page or load balancer in front of it fails everywhere, even if other checks pass. */
+const withFailingFront = (combined: ServiceVerdict, members: readonly JudgedInstance[]): ServiceVerdict => {
+  const failingFront = combined.verdict === 'degraded' ? frontFailingEverywhere(members) : undefined;
+  return failingFront ? { verdict: 'down', reason: failingFront.reason } : combined;
+};
+
+/** True for a system service or job that nothing requires, such as cron. Its failure only degrades the cluster. */
+const isDispensable = ({ topology }: JudgeInput, service: Service): boolean =>
+  isSystemOrJob(service) && !dependentsOf(topology, service.name).some(isHard);
+
+/** Evaluates one service. `evaluatedServices` contains all services that it depends on. */
+const evaluateServiceAndMembers = (
   input: JudgeInput,
   fullOrder: DependencyOrder,
   placements: Placements,
   instances: readonly JudgedInstance[],
-  judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
+  evaluatedServices: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
-  const { topology, facts, options, nowMs, previous } = input;
+  const { facts, options, nowMs, previous } = input;
   const { service } = fullOrder;
-  const serviceOf = (name: ServiceName) => judgedSoFar.get(name)?.state;
+  const serviceOf = (name: ServiceName) => evaluatedServices.get(name)?.state;
   const servicePlacements = placementsIn(placements, service.name);
   const standalone = servicePlacements.places.flatMap(({ index }) => instances[index] ?? []);
-  const membersOf = (name: ServiceName) => judgedSoFar.get(name)?.members ?? [];
+  const membersOf = (name: ServiceName) => evaluatedServices.get(name)?.members ?? [];
   const dependencyOrder = withoutWorkingBackends(fullOrder, standalone, membersOf);
+
   // Set if a cluster manager or an operator chooses the service's node, so that its stopped instances are standbys.
   const placed = placedOf(input, service, standalone);
-  const compared =
+  const withRoles =
     placed === undefined
       ? withReplicaStates(service, standalone, facts, previous)
       : withPlacement(facts, placed, standalone);
-  const beforeDependencies = withRetired(input, service, placed, compared, instances);
+  const beforeDependencies = withRetired(input, service, placed, withRoles, instances);
   const voters = beforeDependencies.filter((member) => !isStandby(member));
-  const before = previous?.services.get(service.name);
-  const hasGrace = hasBootGrace(options);
-  const quorum =
-    service.quorum === undefined || voters.length === 0
-      ? undefined
-      : judgeQuorum(service, voters, before?.quorum, nowMs - facts.startedAtMs, {
-          hasGrace,
-          hasUnreadNodes: topology.unreadNodes !== undefined,
-          needsLostQuorum: needsLostQuorum(dependencyOrder, serviceOf),
-        });
+  const previousState = previous?.services.get(service.name);
+  const quorum = quorumOf(input, dependencyOrder, voters, serviceOf);
+
   const members = servicePlacements.places.flatMap(({ at }, slot): JudgedInstance | readonly [] => {
     const instance = beforeDependencies[slot];
     if (instance === undefined) return [];
     if (isStandby(instance) || ourSideFaultOf(instance.reason) !== undefined) return instance;
     return withDependencies(instance, dependencyOrder, {
       service: serviceOf,
-      onSameNode: (name) => judgedSoFar.get(name)?.members[placementsIn(placements, name).slots[at] ?? -1],
+      onSameNode: (name) =>
+        evaluatedServices.get(name)?.members[placementsIn(placements, name).slots[at] ?? -1],
     });
   });
 
-  const active = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
+  const activeMembers = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
   const primaries = judgePrimaries(input, service, voters);
-  const combined = judgeService(active, quorum, hasGrace, primaries);
-  // The service is down if a page or load balancer in front of it fails everywhere, even if other checks pass.
-  const failingFront = combined.verdict === 'degraded' ? frontFailingEverywhere(active) : undefined;
+  const combined = judgeService(activeMembers, quorum, hasBootGrace(options), primaries);
   const { blockedBy, partlyBlockedBy } = combined;
-  const { verdict: ownVerdict, reason } = failingFront
-    ? { verdict: 'down' as const, reason: failingFront.reason }
-    : combined;
-  const isPlacedWell = ownVerdict === 'ok' && placed && (placed.manager || active.length < members.length);
-  // A system service or job that nothing requires, such as cron, can only degrade the cluster.
-  const verdict =
-    ownVerdict === 'down' && isSystemOrJob(service) && !dependentsOf(topology, service.name).some(isHard)
-      ? 'degraded'
-      : ownVerdict;
-  const lacks = unavailableDependencyOf(dependencyOrder, verdict, serviceOf);
-  const recovers = recoveryOf(service, { lacks, blockedBy }, input, (name) => isServing(serviceOf(name)));
+  const { verdict: uncappedVerdict, reason } = withFailingFront(combined, activeMembers);
+  const showsPlacement =
+    uncappedVerdict === 'ok' && placed && (placed.manager || activeMembers.length < members.length);
+  const verdict = uncappedVerdict === 'down' && isDispensable(input, service) ? 'degraded' : uncappedVerdict;
+
+  const missingDependency = unavailableDependencyOf(dependencyOrder, verdict, serviceOf);
+  const recovers = recoveryOf(service, { lacks: missingDependency, blockedBy }, input, (name) =>
+    isServing(serviceOf(name)),
+  );
   const lastLeader = isAsync(service)
-    ? (newestLeader(beforeDependencies)?.node ?? before?.lastLeader)
+    ? (newestLeader(beforeDependencies)?.node ?? previousState?.lastLeader)
     : undefined;
   const state = {
     name: service.name,
     verdict,
-    reason: isPlacedWell ? placementReason(active, placed) : reason,
+    reason: showsPlacement ? placementReason(activeMembers, placed) : reason,
     blockedBy,
     partlyBlockedBy,
-    ...(lacks !== undefined && { lacks }),
+    ...(missingDependency !== undefined && { lacks: missingDependency }),
     ...(recovers && { recovers }),
     instances: servicePlacements.ids,
     quorum,
@@ -164,13 +187,13 @@ const judgeServiceAndMembers = (
     primaries,
     lastRuns: lastRunsOf(input, service, standalone, placed),
     ...(placed && { placed }),
-    sinceMs: before?.verdict === verdict ? before.sinceMs : nowMs,
+    sinceMs: previousState?.verdict === verdict ? previousState.sinceMs : nowMs,
   };
   return { state, members: withNextStart(withSplit(members, state), facts) };
 };
 
 /**
- * Judges every service, and returns them in topology order. `standalone` holds the instances in the order of
+ * Evaluates every service, and returns them in topology order. `standalone` holds the instances in the order of
  * `placements.all`, the list of all pairs of service and node; `contexts` holds one entry per node.
  */
 export const judgeServices = (
@@ -180,24 +203,24 @@ export const judgeServices = (
   standalone: readonly JudgedInstance[],
 ): readonly JudgedService[] => {
   const { topology, facts } = input;
-  const faults = ourSideFaultsOf({
+  const localFaults = ourSideFaultsOf({
     topology,
     facts,
     places: placements.all,
     instances: standalone,
     contexts,
   });
-  const observable = standalone.map((instance, index) => {
-    const fault = faults.get(index);
+  const withLocalFaults = standalone.map((instance, index) => {
+    const fault = localFaults.get(index);
     return fault === undefined ? instance : withOurSideFault(instance, fault);
   });
-  const instances = withBootGrace(input, contexts, observable);
+  const instances = withBootGrace(input, contexts, withLocalFaults);
   const serviceLastWorkedMs = (name: ServiceName): number => {
-    const down = placementsIn(placements, name).places.flatMap(({ index }) => {
+    const lastWorkedTimes = placementsIn(placements, name).places.flatMap(({ index }) => {
       const instance = instances[index];
       return instance?.verdict === 'down' ? lastWorkedMs(instance, facts, input.options) : [];
     });
-    return down.length === 0 ? Number.MAX_VALUE : Math.max(...down);
+    return lastWorkedTimes.length === 0 ? Number.MAX_VALUE : Math.max(...lastWorkedTimes);
   };
   // Where dependencies form a cycle, this order decides which service is the cause: the one that failed first. The
   // times come from the facts alone, so that the same facts always give the same result.
@@ -205,11 +228,11 @@ export const judgeServices = (
   const latestFailureFirst = topology.services.toSorted(
     (a, b) => (lastWorkedByService.get(b.name) ?? 0) - (lastWorkedByService.get(a.name) ?? 0),
   );
-  const judgedSoFar = new Map<ServiceName, JudgedService>();
+  const evaluatedServices = new Map<ServiceName, JudgedService>();
   for (const order of dependencyOrderOf(topology, latestFailureFirst))
-    judgedSoFar.set(
+    evaluatedServices.set(
       order.service.name,
-      judgeServiceAndMembers(input, order, placements, instances, judgedSoFar),
+      evaluateServiceAndMembers(input, order, placements, instances, evaluatedServices),
     );
-  return topology.services.flatMap(({ name }) => judgedSoFar.get(name) ?? []);
+  return topology.services.flatMap(({ name }) => evaluatedServices.get(name) ?? []);
 };

@@ -16,7 +16,7 @@ import type { JudgeInput } from './judge-input.ts';
 const bootOf = ({ bootId = '', softReboots }: NodeUnits): string =>
   softReboots ? `${bootId}+${softReboots}` : bootId;
 
-/** The runs as of the previous judgement, or else as an earlier process has saved them. */
+/** The runs as of the previous evaluation, or else as an earlier process has saved them. */
 export const earlierRuns = ({ previous, options }: JudgeInput, { name }: Service): readonly LastRun[] =>
   previous?.services.get(name)?.lastRuns ?? options.history?.find((one) => one.name === name)?.lastRuns ?? [];
 
@@ -31,14 +31,14 @@ export const ranUntilShutdown = (input: JudgeInput, service: Service, node: Node
 };
 
 /** The boot in which the unit last ran; undefined once it was removed, or stopped while its node stayed up. */
-const lastBoot = (service: Service, snapshot: NodeUnits | undefined, before: string | undefined) => {
+const lastBoot = (service: Service, snapshot: NodeUnits | undefined, previousBoot: string | undefined) => {
   const unit = unitIn(snapshot, service.unit);
-  if (snapshot?.bootId === undefined || unit === undefined) return before;
+  if (snapshot?.bootId === undefined || unit === undefined) return previousBoot;
   if (isUp(unit)) return unit.triggers === undefined ? bootOf(snapshot) : undefined;
-  if (before === undefined || isMissing(unit)) return undefined;
+  if (previousBoot === undefined || isMissing(unit)) return undefined;
   // A signal reports the stop, but only the next snapshot shows whether the whole node is shutting down.
   const isStopped = isIdle(unit) && !snapshot.pushedMs?.has(unit.unit);
-  return isStopped && !isEndedByShutdown(before, snapshot) ? undefined : before;
+  return isStopped && !isEndedByShutdown(previousBoot, snapshot) ? undefined : previousBoot;
 };
 
 /** Updates the runs of a service's members. Undefined with a topology file, which says itself what should run. */
@@ -49,12 +49,12 @@ export const lastRunsOf = (
   placed: Placed | undefined,
 ): readonly LastRun[] | undefined => {
   if (!input.topology.isFound || isSystemOrJob(service)) return undefined;
-  const boots = new Map(earlierRuns(input, service).map(({ node, boot }) => [node, boot]));
+  const bootByNode = new Map(earlierRuns(input, service).map(({ node, boot }) => [node, boot]));
   for (const { node } of members) {
-    const boot = lastBoot(service, input.facts.units.get(node), boots.get(node));
+    const boot = lastBoot(service, input.facts.units.get(node), bootByNode.get(node));
     const hasMovedAway = placed !== undefined && placed.nodes.length > 0 && !placed.nodes.includes(node);
-    if (boot === undefined || hasMovedAway) boots.delete(node);
-    else boots.set(node, boot);
+    if (boot === undefined || hasMovedAway) bootByNode.delete(node);
+    else bootByNode.set(node, boot);
   }
-  return [...boots].map(([node, boot]) => ({ node, boot }));
+  return [...bootByNode].map(([node, boot]) => ({ node, boot }));
 };

@@ -19,7 +19,7 @@ import { missesBoot } from './placed.ts';
 type Member = Pick<InstanceState, 'service' | 'node' | 'verdict' | 'reason' | 'unit'>;
 
 /** Changes of one file on two nodes within this time are taken for one deployment, ms. */
-const TOGETHER_MS = 600_000;
+const SAME_DEPLOYMENT_MS = 600_000;
 
 const manifestOf = (facts: ClusterFacts, { node, unit }: Member): UnitManifest | undefined =>
   facts.manifest.get(node)?.units.find((one) => one.unit === unit?.unit);
@@ -32,9 +32,9 @@ const currentManifest = (facts: ClusterFacts, member: Member): UnitManifest | un
 
 /** When the part was last written on the member's node, by our clock. */
 const changedAt = (facts: ClusterFacts, member: Member, { path, role }: ManifestPart): number | undefined => {
-  const from = role === 'program' ? manifestOf(facts, member)?.package?.name : undefined;
+  const packageName = role === 'program' ? manifestOf(facts, member)?.package?.name : undefined;
   const isOfPart = (change: Change): boolean =>
-    change.kind === 'package' ? change.name === from : change.kind === 'file' && change.path === path;
+    change.kind === 'package' ? change.name === packageName : change.kind === 'file' && change.path === path;
   return changesOn(facts, member.node).findLast(isOfPart)?.atMs;
 };
 
@@ -49,18 +49,18 @@ const isNewerThanProcess = (facts: ClusterFacts, member: Member, part: ManifestP
 };
 
 /** Both members have the same file: by its hash, by its package's version, or else by when it was written. */
-const hasSameFile = (facts: ClusterFacts, one: Member, other: Member, part: ManifestPart): boolean => {
-  const [ours, theirs] = [manifestOf(facts, one), manifestOf(facts, other)];
-  const theirPart = theirs?.parts.find(({ path }) => path === part.path);
+const hasSameFile = (facts: ClusterFacts, member: Member, other: Member, part: ManifestPart): boolean => {
+  const [ourManifest, theirManifest] = [manifestOf(facts, member), manifestOf(facts, other)];
+  const theirPart = theirManifest?.parts.find(({ path }) => path === part.path);
   if (theirPart === undefined) return false;
   if (part.hash !== undefined && theirPart.hash !== undefined) return part.hash === theirPart.hash;
-  if (part.role === 'program' && ours?.package && theirs?.package)
-    return ours.package.version === theirs.package.version;
-  const [ourChangeMs, theirChangeMs] = [changedAt(facts, one, part), changedAt(facts, other, part)];
+  if (part.role === 'program' && ourManifest?.package && theirManifest?.package)
+    return ourManifest.package.version === theirManifest.package.version;
+  const [ourChangeMs, theirChangeMs] = [changedAt(facts, member, part), changedAt(facts, other, part)];
   return (
     ourChangeMs !== undefined &&
     theirChangeMs !== undefined &&
-    Math.abs(ourChangeMs - theirChangeMs) <= TOGETHER_MS
+    Math.abs(ourChangeMs - theirChangeMs) <= SAME_DEPLOYMENT_MS
   );
 };
 
@@ -72,9 +72,9 @@ export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): r
     const isPortHeld = facts.diagnostics
       .get(node)
       ?.instances.some(
-        ({ service: asked, sockets = [] }) =>
-          asked === service &&
-          sockets.some((one) => one.unit !== unit.unit && one.unit?.endsWith('.service')),
+        ({ service: diagnosedService, sockets = [] }) =>
+          diagnosedService === service &&
+          sockets.some((socket) => socket.unit !== unit.unit && socket.unit?.endsWith('.service')),
       );
     return !isPortHeld && !blamesNode(lastWords(unit, newLinesOn(facts, node, unit.unit).lines));
   });
@@ -84,22 +84,22 @@ export const predictedStartFailure = (
   facts: ClusterFacts,
   member: Member,
   members: readonly Member[],
-  failed = failedStarts(facts, members),
+  failedMembers = failedStarts(facts, members),
 ): ReasonOf<'next-start'> | undefined => {
   const { parts, isProgramMissing } = currentManifest(facts, member) ?? {};
   if (parts === undefined || member.verdict === 'down' || !member.unit || !isUp(member.unit))
     return undefined;
   const missingProgram = isProgramMissing && parts.find(({ role }) => role === 'program');
   if (missingProgram !== undefined) return { kind: 'next-start', path: missingProgram.path };
-  if (failed.length === 0) return undefined;
+  if (failedMembers.length === 0) return undefined;
   for (const part of parts.filter((one) => isNewerThanProcess(facts, member, one))) {
     const sharesFile = (other: Member): boolean =>
       other !== member && hasSameFile(facts, member, other, part);
-    const failing = failed.find(sharesFile);
+    const failedPeer = failedMembers.find(sharesFile);
     const runsWithFile = (other: Member): boolean =>
       other.verdict === 'ok' && sharesFile(other) && isNewerThanProcess(facts, other, part) === false;
-    if (failing !== undefined && !members.some(runsWithFile))
-      return { kind: 'next-start', path: part.path, peer: failing.node };
+    if (failedPeer !== undefined && !members.some(runsWithFile))
+      return { kind: 'next-start', path: part.path, peer: failedPeer.node };
   }
   return undefined;
 };
@@ -107,17 +107,17 @@ export const predictedStartFailure = (
 /** Adds a warning to each healthy member of one service that would not start again. */
 export const withNextStart = <T extends Member>(members: readonly T[], facts: ClusterFacts): readonly T[] => {
   if (facts.manifest.size === 0 && !members.some(({ unit }) => unit && isDisabled(unit))) return members;
-  const known = members.flatMap(({ unit }) => unit ?? []);
+  const units = members.flatMap(({ unit }) => unit ?? []);
   // If the unit is disabled on all nodes, a cluster manager such as Pacemaker presumably starts it.
-  const isManaged = (known.length > 1 && known.every(isDisabled)) || known.some(({ manager }) => manager);
-  const failed = failedStarts(facts, members);
+  const isManaged = (units.length > 1 && units.every(isDisabled)) || units.some(({ manager }) => manager);
+  const failedMembers = failedStarts(facts, members);
   return members.map((member) => {
     if (member.verdict !== 'ok' || member.reason?.kind === 'contradicted') return member;
     const { node, unit } = member;
     const isSkippedAtBoot =
       member.reason === undefined && !isManaged && unit && isUp(unit) && missesBoot(facts, node, unit);
     const reason: Reason | undefined =
-      predictedStartFailure(facts, member, members, failed) ??
+      predictedStartFailure(facts, member, members, failedMembers) ??
       (isSkippedAtBoot ? { kind: 'unit-note', how: 'disabled' } : undefined);
     return reason === undefined ? member : { ...member, reason };
   });

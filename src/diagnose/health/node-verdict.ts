@@ -1,11 +1,11 @@
 /**
- * Judges a node in two stages. `contextJudge` first finds what all instances (the services on that node) have in
+ * Evaluates a node in two stages. `contextJudge` first finds what all instances (the services on that node) have in
  * common, such as whether the node is reachable or booting, and which host faults it has. Once the instances have been
- * judged with that context, `judgeNode` gives the node its own verdict. Pure.
+ * evaluated with that context, `judgeNode` gives the node its own verdict. Pure.
  */
 
 import type { CheckFacts, InstanceState, NodeState, Overdue } from '../../model/cluster.ts';
-import type { ClusterNode } from '../../model/inventory.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { note } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
@@ -35,14 +35,90 @@ import {
 } from './reachability.ts';
 import { countVerdicts, isWorse, SEVERITY, worst } from './rollup.ts';
 
+/** The evidence from other nodes about the console's own network. */
+type NetworkEvidence = {
+  readonly hasReachedAnyNode: boolean;
+  /** Whether this node's silence may still be a fault of that network. It is lazy, because it reads all nodes. */
+  readonly isSilenceUndecided: () => boolean;
+};
+
+/**
+ * When a reachable node returned from an outage, while its first snapshot since then is awaited; else undefined. A
+ * returning host responds before systemd can be polled, so it gets the same grace as all nodes at startup.
+ */
+const wakingSinceMs = (
+  { facts, options, nowMs, previous, isHypothetical }: JudgeInput,
+  name: NodeName,
+  checks: readonly CheckFacts[],
+): number | undefined => {
+  const previousState = previous?.nodes.get(name);
+  const hasJustReturned =
+    previousState?.reachable === false && (previousState.power !== 'booting' || checks.some(isAnswering));
+  const wokeMs = hasJustReturned ? nowMs : previousState?.wokeMs;
+  if (isHypothetical || wokeMs === undefined) return undefined;
+  const isWaking =
+    nowMs - wokeMs < options.firstPollMs && isSnapshotDue(facts.links.get(name), facts.units.get(name));
+  return isWaking ? wokeMs : undefined;
+};
+
+/** The part of a node's context that says whether the node is reachable, booting or shutting down. */
+const reachabilityOf = (
+  input: JudgeInput,
+  name: NodeName,
+  checks: readonly CheckFacts[],
+  { hasReachedAnyNode, isSilenceUndecided }: NetworkEvidence,
+): Pick<
+  NodeContext,
+  | 'reachable'
+  | 'answers'
+  | 'allTimedOut'
+  | 'awaitsFirstPoll'
+  | 'wokeMs'
+  | 'refusingSinceMs'
+  | 'power'
+  | 'isUndecided'
+> => {
+  const { facts, options, nowMs, previous, isHypothetical } = input;
+  const snapshot = facts.units.get(name);
+  const connection = facts.links.get(name);
+  const previousState = previous?.nodes.get(name);
+  const wasUnreachable = previousState?.reachable === false;
+  const checkResponses = answering(checks, options);
+  const { power, refusingSinceMs } = powerOf(checks, snapshot, connection, options, nowMs, previousState);
+
+  // Discovery may replace the checks of a lost node. The new ones have not failed yet, but that is no sign of life.
+  const isStillLost = wasUnreachable && !checks.some(isResponding);
+  const isSilentOverSsh =
+    (checks.length === 0 || isStillLost) && hasReachedAnyNode && isSshSilent(connection);
+  const responds = !isSilentOverSsh && isReachable(checkResponses, snapshot, options, nowMs);
+  const missesResponses = checkResponses.answers ? hasSilence(checks) : !responds;
+  const isCauseUnknown =
+    isHypothetical !== true && power === undefined && missesResponses && isSilenceUndecided();
+  // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
+  // missing.
+  const reachable = power === undefined && (responds || (isCauseUnknown && !wasUnreachable));
+  const wokeMs = reachable ? wakingSinceMs(input, name, checks) : undefined;
+  return {
+    reachable,
+    answers: checkResponses.answers,
+    allTimedOut: reachable && !isCauseUnknown && !checkResponses.answers && checkResponses.allTimedOut,
+    awaitsFirstPoll: wokeMs !== undefined || awaitsFirstPoll(name, checks, facts, options, nowMs),
+    wokeMs,
+    refusingSinceMs,
+    power,
+    isUndecided: isCauseUnknown,
+  };
+};
+
 /**
  * Returns a function that computes the context of one node, given with its index in the inventory. Whether a silent
  * node or the console's network is at fault depends on the responses of the other nodes, which are computed once.
  */
 export const contextJudge = (
-  { topology, inventory, facts, options, nowMs, previous, isHypothetical }: JudgeInput,
+  input: JudgeInput,
   { byNode }: Placements,
 ): ((node: ClusterNode, nodeIndex: number) => NodeContext) => {
+  const { topology, inventory, facts, options, nowMs, previous } = input;
   // Checks that run a command over ssh are left out: they say no more about reachability than ssh itself does.
   const checksAt = (nodeIndex: number): readonly CheckFacts[] =>
     (byNode[nodeIndex] ?? [])
@@ -51,75 +127,51 @@ export const contextJudge = (
   const responses = new Map<number, Responses>();
   const responsesAt = (nodeIndex: number): Responses => {
     const snapshot = facts.units.get(inventory.nodes[nodeIndex]?.name ?? '');
-    const found = responses.get(nodeIndex) ?? responsesOf(checksAt(nodeIndex), snapshot, options);
-    responses.set(nodeIndex, found);
-    return found;
+    const nodeResponses = responses.get(nodeIndex) ?? responsesOf(checksAt(nodeIndex), snapshot, options);
+    responses.set(nodeIndex, nodeResponses);
+    return nodeResponses;
   };
   const clockMs = commonClockMs(facts.hosts.values(), nowMs);
   const unanswered = unansweredByNode(facts.processStats);
-  const slow = slowLinks(facts.processStats);
+  const slowLinkByNode = slowLinks(facts.processStats);
   // Until some node has answered, a silent ssh more likely means a fault of the console's own network.
   const hasReachedAnyNode =
     topology.services.length > 0 || [...facts.links.values()].some(({ state }) => state === 'up');
-  function* others(nodeIndex: number): Generator<Responses> {
+  function* otherNodesResponses(nodeIndex: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== nodeIndex) yield responsesAt(other);
   }
   return (node, nodeIndex) => {
     const { name } = node;
     const checks = checksAt(nodeIndex);
     const snapshot = facts.units.get(name);
-    const before = previous?.nodes.get(name);
-    const probed = answering(checks, options);
+    const previousState = previous?.nodes.get(name);
     const host = facts.hosts.get(name);
-    const link = facts.links.get(name);
-    const { power, refusingSinceMs } = powerOf(checks, snapshot, link, options, nowMs, before);
-    // Discovery may replace the checks of a lost node. The new ones have not failed yet, but that is no sign of life.
-    const isStillLost = before?.reachable === false && !checks.some(isResponding);
-    const isSilentOverSsh = (checks.length === 0 || isStillLost) && hasReachedAnyNode && isSshSilent(link);
-    const responds = !isSilentOverSsh && isReachable(probed, snapshot, options, nowMs);
-    const isAwaited = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
-    const isUnread = isAwaited || topology.unreadNodes?.includes(name) === true;
-    const isCauseUnknown =
-      isHypothetical !== true &&
-      power === undefined &&
-      (probed.answers ? hasSilence(checks) : !responds) &&
-      isUndecided(responsesAt(nodeIndex), () => others(nodeIndex));
-    // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
-    // missing.
-    const reachable = power === undefined && (responds || (isCauseUnknown && before?.reachable !== false));
-    // A returning host responds before systemd can be polled, so it gets the same grace as all nodes at startup.
-    const hasJustReturned =
-      before?.reachable === false && (before.power !== 'booting' || checks.some(isAnswering));
-    const wokeMs = hasJustReturned ? nowMs : before?.wokeMs;
-    const isWaking =
-      reachable &&
-      isHypothetical !== true &&
-      wokeMs !== undefined &&
-      nowMs - wokeMs < options.firstPollMs &&
-      isSnapshotDue(link, snapshot);
+    const connection = facts.links.get(name);
+    const awaitsSsh =
+      connection !== undefined && connection.state !== 'none' && (connection.state !== 'up' || !snapshot);
+    const isUnread = awaitsSsh || topology.unreadNodes?.includes(name) === true;
+    const reachability = reachabilityOf(input, name, checks, {
+      hasReachedAnyNode,
+      isSilenceUndecided: () => isUndecided(responsesAt(nodeIndex), () => otherNodesResponses(nodeIndex)),
+    });
     const services = (byNode[nodeIndex] ?? []).map(({ service }) => service);
     return {
-      reachable,
-      answers: probed.answers,
-      allTimedOut: reachable && !isCauseUnknown && !probed.answers && probed.allTimedOut,
-      awaitsFirstPoll: isWaking || awaitsFirstPoll(name, checks, facts, options, nowMs),
-      wokeMs: isWaking ? wokeMs : undefined,
-      refusingSinceMs,
-      power,
-      isUndecided: isCauseUnknown,
-      hostFaults: [slow.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
+      ...reachability,
+      hostFaults: [slowLinkByNode.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
       processes: facts.processStats.get(name)?.processes ?? [],
       inside: readingsOn(facts, name),
       lostBackends: lostBackendsOn(facts, name),
-      displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((one) =>
-        heldPort(one, name, { topology, facts }) ? one.service : [],
+      displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((diagnostics) =>
+        heldPort(diagnostics, name, { topology, facts }) ? diagnostics.service : [],
       ),
       unanswered: unansweredServices(node, services, unanswered.get(name)),
       failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits, facts.programs.get(name)),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:
-        power === undefined ? stepsOf(topology, freshPoll(snapshot, nowMs), before?.steps ?? [], nowMs) : [],
+        reachability.power === undefined
+          ? stepsOf(topology, freshPoll(snapshot, nowMs), previousState?.steps ?? [], nowMs)
+          : [],
       joining: joiningServices(topology, snapshot, nowMs),
       hasRunningStep: topology.firstBoot.steps.some(({ unit }) => isActivating(unitIn(snapshot, unit))),
     };
@@ -156,9 +208,37 @@ const overdueOf = (instances: readonly InstanceState[]): Overdue | undefined => 
   const overdue = instances.filter(isOverdue).map(({ id }) => id);
   // A check with a longer interval may have passed before the others went silent.
   const silent = instances.filter(({ verdict }) => verdict !== 'ok');
-  const checks = silent.reduce((sum, one) => sum + one.checks.length, 0);
+  const checks = silent.reduce((sum, instance) => sum + instance.checks.length, 0);
   return overdue.length < MIN_OVERDUE_INSTANCES ? undefined : { checks, instances: overdue };
 };
+
+type NodeVerdict = Omit<NodeState, 'name' | 'sinceMs' | 'link'>;
+
+const unreachableNodeVerdict = (
+  instances: readonly InstanceState[],
+  power: NodeContext['power'],
+): NodeVerdict => {
+  const text = power
+    ? `${POWER[power]}: it refuses all connections, no systemd data yet`
+    : joined('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
+  const verdict = power === 'booting' ? 'starting' : 'down';
+  return {
+    verdict,
+    reachable: false,
+    reason: note(text),
+    steps: [],
+    hostFaults: [],
+    ...(power && { power }),
+  };
+};
+
+const stepsText = (steps: NodeContext['steps']): string | undefined =>
+  steps.length > 1
+    ? `${steps.length} steps not done`
+    : steps[0] && `${steps[0].name} ${reasonText(steps[0].reason)}`;
+
+const failedUnitsText = (units: readonly string[]): string | undefined =>
+  units.length > 1 ? `${units.length} failed units` : units[0] && `${units[0]} failed`;
 
 /**
  * An unreachable node is down, or starting while it boots, and nothing else is reported about it. Any other node has
@@ -167,14 +247,8 @@ const overdueOf = (instances: readonly InstanceState[]): Overdue | undefined => 
 export const judgeNode = (
   instances: readonly InstanceState[],
   { steps: allSteps, reachable, allTimedOut, power, hostFaults: allFaults, failed, isUnread }: NodeContext,
-): Omit<NodeState, 'name' | 'sinceMs' | 'link'> => {
-  if (!reachable) {
-    const text = power
-      ? `${POWER[power]}: it refuses all connections, no systemd data yet`
-      : joined('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
-    const verdict = power === 'booting' ? 'starting' : 'down';
-    return { verdict, reachable, reason: note(text), steps: [], hostFaults: [], ...(power && { power }) };
-  }
+): NodeVerdict => {
+  if (!reachable) return unreachableNodeVerdict(instances, power);
   if (instances.length === 0 && isUnread) {
     const reason = { kind: 'node-unread', text: 'its services are not known' } as const;
     return { verdict: 'unknown', reachable, reason, steps: [], hostFaults: [] };
@@ -186,11 +260,11 @@ export const judgeNode = (
   // An instance that a step holds back already names the step in its own reason.
   const unreportedSteps = steps.filter((step) => !instances.some((instance) => instance.unmet === step.unit));
   const overdue = allTimedOut ? overdueOf(instances) : undefined;
-  const counted =
+  const remainingInstances =
     overdue === undefined ? instances : instances.filter(({ id }) => !overdue.instances.includes(id));
   // The host's fault is not repeated if the reason of an instance already names it.
   const isHostFaultReported = instances.some(({ reason }) => reason?.kind === 'host');
-  const host = isHostFaultReported ? undefined : hostFaults[0];
+  const hostFault = isHostFaultReported ? undefined : hostFaults[0];
   // The failed unit of an unhealthy service or step is already reported through that service or step.
   const failedUnits = [
     ...(worstOfInstances === 'ok' && steps.length === 0 ? failed.watched : []),
@@ -198,21 +272,17 @@ export const judgeNode = (
   ];
   const problems = joined(
     overdue && `answers ssh, but none of ${overdue.checks} checks in time`,
-    instancesText(counted),
-    unreportedSteps.length > 1
-      ? `${unreportedSteps.length} steps not done`
-      : unreportedSteps[0] && `${unreportedSteps[0].name} ${reasonText(unreportedSteps[0].reason)}`,
-    host && hostFaultText(host),
-    failedUnits.length > 1
-      ? `${failedUnits.length} failed units`
-      : failedUnits[0] && `${failedUnits[0]} failed`,
+    instancesText(remainingInstances),
+    stepsText(unreportedSteps),
+    hostFault && hostFaultText(hostFault),
+    failedUnitsText(failedUnits),
   );
-  const idle = instances.length === 0 ? note('runs no services') : undefined;
+  const idleReason = instances.length === 0 ? note('runs no services') : undefined;
   const hasFaults = steps.length + hostFaults.length + failedUnits.length > 0;
   return {
     verdict: hasFaults && isWorse('degraded', worstOfInstances) ? 'degraded' : worstOfInstances,
     reachable,
-    reason: problems === '' ? idle : note(problems),
+    reason: problems === '' ? idleReason : note(problems),
     steps: allSteps,
     hostFaults,
     ...((failedUnits.length > 0 || failed.others === undefined) && { failedUnits }),

@@ -1,18 +1,19 @@
 /**
- * Decides when an answer is too old to prove health while this process lags behind its polling schedule. The lag extends
- * the usual limit for stale data, so that a busy host raises no false alarm. The fixed limit in this file keeps the same
- * lag from showing outdated answers as healthy. Pure.
+ * Decides when an answer is too old to prove health while this process lags behind its polling schedule. The lag
+ * extends the usual limit for stale data, so that a busy host raises no false alarm. The fixed limit in this file keeps
+ * the same lag from showing outdated answers as healthy. Pure.
  */
 
 import type { JudgeOptions } from '../../model/cluster.ts';
 import type { InstanceInput } from './judge-input.ts';
 
-const OLD_MS = 15_000;
+const MIN_OUTDATED_MS = 15_000;
 /** A busy console stretches a poll interval up to three times, and jitter adds to that. */
-const OLD_INTERVALS = 4;
+const OUTDATED_INTERVALS = 4;
 
 /** The age at which an answer that is due every `intervalMs` is outdated, however much this process lags, ms. */
-export const oldAfterMs = (intervalMs: number): number => Math.max(OLD_MS, OLD_INTERVALS * intervalMs);
+export const oldAfterMs = (intervalMs: number): number =>
+  Math.max(MIN_OUTDATED_MS, OUTDATED_INTERVALS * intervalMs);
 
 /** A command that polls only once does not count as lagging: it reports how long its poll took instead. */
 export const isLagging = ({ lag }: JudgeOptions): boolean => lag !== undefined && lag.tookMs === undefined;
@@ -28,16 +29,16 @@ export const answersUnderLag = ({
   options,
 }: Pick<InstanceInput, 'checkIds' | 'checks' | 'snapshot' | 'options'>) => {
   if (!isLagging(options)) return [];
-  const answers =
+  const responses =
     checkIds.length === 0
-      ? [{ askedMs: snapshot?.atMs, intervalMs: undefined }]
+      ? [{ requestedMs: snapshot?.atMs, intervalMs: undefined }]
       : checkIds
           .map((id) => checks.get(id))
-          .map((check) => ({ askedMs: check?.lastOk?.atMs, intervalMs: check?.target.spec.intervalMs }));
-  return answers.flatMap(({ askedMs, intervalMs = options.intervalMs }) => {
-    if (askedMs === undefined) return [];
-    const isBeforePause = askedMs < (options.lag?.pausedMs ?? 0);
-    return { askedMs, oldFromMs: isBeforePause ? askedMs : askedMs + oldAfterMs(intervalMs) + 1 };
+          .map((check) => ({ requestedMs: check?.lastOk?.atMs, intervalMs: check?.target.spec.intervalMs }));
+  return responses.flatMap(({ requestedMs, intervalMs = options.intervalMs }) => {
+    if (requestedMs === undefined) return [];
+    const isBeforePause = requestedMs < (options.lag?.pausedMs ?? 0);
+    return { requestedMs, oldFromMs: isBeforePause ? requestedMs : requestedMs + oldAfterMs(intervalMs) + 1 };
   });
 };
 
@@ -45,6 +46,8 @@ export const answersUnderLag = ({
 export const oldAnswerMs = (input: InstanceInput): number | undefined => {
   // A failed ssh connection explains an old snapshot, and is reported separately.
   if (input.checkIds.length === 0 && input.nodeContext.isUnread) return undefined;
-  const old = answersUnderLag(input).filter(({ oldFromMs }) => oldFromMs <= input.nowMs);
-  return old.length === 0 ? undefined : input.nowMs - Math.min(...old.map(({ askedMs }) => askedMs));
+  const outdated = answersUnderLag(input).filter(({ oldFromMs }) => oldFromMs <= input.nowMs);
+  return outdated.length === 0
+    ? undefined
+    : input.nowMs - Math.min(...outdated.map(({ requestedMs }) => requestedMs));
 };

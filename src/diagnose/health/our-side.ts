@@ -37,11 +37,11 @@ type FailingInstance = {
 };
 
 /** How long dependents of a failed service may stay healthy on what they have cached, ms. */
-const NOTICED_MS = 10_000;
+const CACHE_GRACE_MS = 10_000;
 /** Fewer slow services than this may be slow for reasons of their own. */
 const MIN_SLOW_SERVICES = 3;
 
-const unitLooksFine = ({ unit }: JudgedInstance): boolean =>
+const isUnitFine = ({ unit }: JudgedInstance): boolean =>
   unit === undefined || (isUp(unit) && loadFault(unit) === undefined);
 
 const commonFailureOf = ({ checks }: JudgedInstance, facts: ClusterFacts): FailingInstance['failure'] => {
@@ -57,11 +57,11 @@ const commonFailureOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Faili
   return failures.size === 1 ? failure : undefined;
 };
 
-const failingIn = ({ facts, places, instances }: Input): readonly FailingInstance[] =>
+const failingInstancesOf = ({ facts, places, instances }: Input): readonly FailingInstance[] =>
   places.flatMap((place) => {
     const instance = instances[place.index];
     if (instance === undefined || (instance.verdict !== 'down' && instance.verdict !== 'degraded')) return [];
-    return unitLooksFine(instance) ? [{ place, instance, failure: commonFailureOf(instance, facts) }] : [];
+    return isUnitFine(instance) ? [{ place, instance, failure: commonFailureOf(instance, facts) }] : [];
   });
 
 const TLS_FAULTS: Readonly<Partial<Record<ProbeFailureKind, OurSideFault>>> = {
@@ -73,39 +73,41 @@ const TLS_FAULTS: Readonly<Partial<Record<ProbeFailureKind, OurSideFault>>> = {
 
 /** Why the instance's HTTPS checks fail in TLS; undefined when one gets through, or fails for another reason. */
 const tlsFaultOf = ({ service, node, checks }: Placement, facts: ClusterFacts): OurSideFault | undefined => {
-  const found = checks.flatMap((id, index): readonly (OurSideFault | undefined)[] => {
+  const faults = checks.flatMap((id, index): readonly (OurSideFault | undefined)[] => {
     if (checksOn(service, node)[index]?.kind.startsWith('https') !== true) return [];
     const last = facts.checks.get(id)?.last;
     return [last === undefined || last.ok ? undefined : TLS_FAULTS[last.failure.kind]];
   });
-  return found.includes(undefined) ? undefined : found[0];
+  return faults.includes(undefined) ? undefined : faults[0];
 };
 
 const usesTls = ({ service, node }: Placement): boolean =>
   checksOn(service, node).some(({ kind }) => kind.startsWith('https'));
 
 /** No HTTPS check on any node gets through TLS: what the checks have in common is this host. */
-const isTlsEverywhere = (
+const failsTlsEverywhere = (
   { places, facts, instances }: Input,
   failing: readonly FailingInstance[],
 ): boolean => {
-  const isFailing = new Set(failing.map(({ place }) => place.index));
-  const checked = places.filter((place) => {
+  const failingIndexes = new Set(failing.map(({ place }) => place.index));
+  const checkedPlacements = places.filter((place) => {
     const instance = instances[place.index];
-    return usesTls(place) && instance !== undefined && unitLooksFine(instance) && !instance.unreachable;
+    return usesTls(place) && instance !== undefined && isUnitFine(instance) && !instance.unreachable;
   });
   return (
-    new Set(checked.map(({ service }) => service)).size > 1 &&
-    checked.every((place) => isFailing.has(place.index) && tlsFaultOf(place, facts) !== undefined)
+    new Set(checkedPlacements.map(({ service }) => service)).size > 1 &&
+    checkedPlacements.every(
+      (place) => failingIndexes.has(place.index) && tlsFaultOf(place, facts) !== undefined,
+    )
   );
 };
 
 /** Every node with checks is reachable over ssh, and none of its checks gets an answer. */
 const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
-  const checked = new Set(places.flatMap(({ at, checks }) => (checks.length > 0 ? [at] : [])));
+  const checkedNodeIndexes = new Set(places.flatMap(({ at, checks }) => (checks.length > 0 ? [at] : [])));
   return (
-    checked.size > 1 &&
-    [...checked].every((at) => contexts[at]?.reachable === true && contexts[at]?.answers === false)
+    checkedNodeIndexes.size > 1 &&
+    [...checkedNodeIndexes].every((at) => contexts[at]?.reachable === true && contexts[at]?.answers === false)
   );
 };
 
@@ -124,18 +126,18 @@ const isRefusedEverywhere = ({ places }: Input, failing: readonly FailingInstanc
 const isSlowEverywhere = ({ places }: Input, failing: readonly FailingInstance[]): boolean => {
   const slow = failing.filter(({ failure }) => failure === 'slow');
   if (new Set(slow.map(({ place }) => place.service)).size < MIN_SLOW_SERVICES) return false;
-  const checked = places.filter(({ checks }) => checks.length > 0);
-  const byNode = groupsOf(checked, ({ at }) => at);
-  const slowAt = (at: number): number => slow.filter(({ place }) => place.at === at).length;
-  return byNode.length > 1 && byNode.every((onNode) => 2 * slowAt(onNode[0].at) >= onNode.length);
+  const checkedPlacements = places.filter(({ checks }) => checks.length > 0);
+  const byNode = groupsOf(checkedPlacements, ({ at }) => at);
+  const slowCountAt = (at: number): number => slow.filter(({ place }) => place.at === at).length;
+  return byNode.length > 1 && byNode.every((onNode) => 2 * slowCountAt(onNode[0].at) >= onNode.length);
 };
 
 /**
  * True when all instances of a service fail alike, but most instances that require it are healthy and none reports it
- * as disconnected. If the service passed before, the dependents must have passed NOTICED_MS or more after it began to
- * fail. An active unit alone proves nothing.
+ * as disconnected. If the service passed before, the dependents must have passed CACHE_GRACE_MS or more after it began
+ * to fail. An active unit alone proves nothing.
  */
-const isContradicted = (input: Input, members: Group<FailingInstance>): boolean => {
+const isContradictedByDependents = (input: Input, members: Group<FailingInstance>): boolean => {
   const { topology, facts, places, instances } = input;
   const [first] = members;
   const { service } = first.place;
@@ -153,7 +155,7 @@ const isContradicted = (input: Input, members: Group<FailingInstance>): boolean 
   // A service that answered before and now times out is hanging, since its port was right. If only new connections
   // fail, healthy dependents prove nothing, because they use their existing connections.
   if (hasPassed && (first.failure === 'timeout' || isShutOut(first.failure))) return false;
-  const fromMs = hasPassed ? Math.min(...failureTimes) + NOTICED_MS : Number.NEGATIVE_INFINITY;
+  const fromMs = hasPassed ? Math.min(...failureTimes) + CACHE_GRACE_MS : Number.NEGATIVE_INFINITY;
   const isHealthy = (place: Placement): boolean =>
     instances[place.index]?.verdict === 'ok' &&
     place.checks.every((id) => (facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY) >= fromMs);
@@ -173,8 +175,8 @@ const unsentRequestFault = (
     const { last } = facts.checks.get(id) ?? {};
     return last?.ok !== false || last.fromNode !== undefined;
   });
-  const isUnanswered = failure === 'refused' || failure === 'timeout' || failure === 'unreachable';
-  if (failure === 'ssh' || (isUnanswered && isOverSsh && facts.links.get(place.node)?.state !== 'up'))
+  const hasNoResponse = failure === 'refused' || failure === 'timeout' || failure === 'unreachable';
+  if (failure === 'ssh' || (hasNoResponse && isOverSsh && facts.links.get(place.node)?.state !== 'up'))
     return 'ssh';
   const nodeContext = contexts[place.at];
   // The node answers over ssh. If another check got through, there is a route, and a firewall on the node rejects this
@@ -186,36 +188,37 @@ const unsentRequestFault = (
 
 /** The fault on our side for each affected instance, by its placement index; usually empty. The first match wins. */
 export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault> => {
-  const failing = failingIn(input);
-  const found = new Map<number, OurSideFault>();
-  if (failing.length === 0) return found;
-  const mark = (
+  const failing = failingInstancesOf(input);
+  const faultByIndex = new Map<number, OurSideFault>();
+  if (failing.length === 0) return faultByIndex;
+  const assignFaults = (
     instances: readonly FailingInstance[],
-    faultOf: (one: FailingInstance) => OurSideFault | undefined,
+    faultOf: (candidate: FailingInstance) => OurSideFault | undefined,
   ): void => {
-    for (const one of instances) {
-      const fault = found.has(one.place.index) ? undefined : faultOf(one);
-      if (fault !== undefined) found.set(one.place.index, fault);
+    for (const candidate of instances) {
+      const fault = faultByIndex.has(candidate.place.index) ? undefined : faultOf(candidate);
+      if (fault !== undefined) faultByIndex.set(candidate.place.index, fault);
     }
   };
 
-  mark(failing, (one) => unsentRequestFault(one, input));
+  assignFaults(failing, (candidate) => unsentRequestFault(candidate, input));
   if (isSilentEverywhere(input))
-    mark(failing, ({ failure }) => (failure === 'timeout' ? 'silence' : undefined));
-  if (isTlsEverywhere(input, failing)) mark(failing, ({ place }) => tlsFaultOf(place, input.facts));
-  if (isRefusedEverywhere(input, failing)) mark(failing, () => 'port');
+    assignFaults(failing, ({ failure }) => (failure === 'timeout' ? 'silence' : undefined));
+  if (failsTlsEverywhere(input, failing))
+    assignFaults(failing, ({ place }) => tlsFaultOf(place, input.facts));
+  if (isRefusedEverywhere(input, failing)) assignFaults(failing, () => 'port');
   if (isSlowEverywhere(input, failing))
-    mark(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
+    assignFaults(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
   for (const members of groupsOf(failing, ({ place }) => place.service)) {
     const [first] = members;
     const { failure } = first;
-    if (!failure || members.some((one) => one.failure !== failure)) continue;
-    if (failure === 'slow' || failure === 'hung' || found.has(first.place.index)) continue;
+    if (!failure || members.some((candidate) => candidate.failure !== failure)) continue;
+    if (failure === 'slow' || failure === 'hung' || faultByIndex.has(first.place.index)) continue;
     const fault =
       TLS_FAULTS[failure] ?? (failure === 'tls-expired' || failure === 'too-large' ? undefined : 'port');
-    if (fault !== undefined && isContradicted(input, members)) mark(members, () => fault);
+    if (fault !== undefined && isContradictedByDependents(input, members)) assignFaults(members, () => fault);
   }
-  return found;
+  return faultByIndex;
 };
 
 /** Corrects an instance for a fault on our side: it is `ok` if its answers are merely slow, else `unknown`. */

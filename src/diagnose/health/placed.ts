@@ -47,13 +47,14 @@ export const missesBoot = ({ relations, units }: ClusterFacts, node: NodeName, u
         !isDisabled(unitIn(units.get(node), other.unit) ?? {}),
     );
 
+/** The service's unit on one node. */
 type Copy = Pick<InstanceState, 'node'> & { readonly unit: UnitFacts };
 
 const startedAt = (facts: ClusterFacts, { node, unit }: Copy): number =>
   (unit.activeEnterMs && ourTimeAt(facts.clocks.get(node) ?? [], unit.activeEnterMs)) ?? -Infinity;
 
 /** True if each copy was still running `OVERLAP_MS` after the last one started, which rules out a move. */
-const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
+const runConcurrently = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
   const lastMs = Math.max(...copies.map((copy) => startedAt(facts, copy)));
   return copies.every(
     ({ node, unit }) => isUp(unit) && (facts.units.get(node)?.atMs ?? 0) > lastMs + OVERLAP_MS,
@@ -64,15 +65,80 @@ const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
 const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
   manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
 
-/** The nodes that ran the service side by side before it was first judged as placed, unless a manager chooses them. */
+/**
+ * The nodes that ran the service side by side before it was first evaluated as placed, unless a manager chooses them.
+ */
 const earlierCopies = (
   input: JudgeInput,
   service: Service,
   instances: readonly JudgedInstance[],
 ): readonly NodeName[] => {
-  const ranOn = new Set(earlierRuns(input, service).map(({ node }) => node));
-  const nodes = instances.flatMap(({ node }) => (ranOn.has(node) ? node : []));
+  const earlierNodes = new Set(earlierRuns(input, service).map(({ node }) => node));
+  const nodes = instances.flatMap(({ node }) => (earlierNodes.has(node) ? node : []));
   return nodes.length > 1 && instances.every(({ unit }) => unit?.manager === undefined) ? nodes : [];
+};
+
+const supportsPlacement = (service: Service): boolean =>
+  !service.quorum && !isSystemOrJob(service) && !hasSeveralUnits(service);
+
+/** Even an old snapshot is valid here: neither the manager's drop-in file nor the unit's enablement changes often. */
+const installedCopies = (
+  facts: ClusterFacts,
+  service: Service,
+  instances: readonly JudgedInstance[],
+): readonly Copy[] =>
+  instances.flatMap(({ node }): Copy[] => {
+    const unit = unitOn({ facts }, node, service.unit);
+    return unit === undefined || isMissing(unit) ? [] : [{ node, unit }];
+  });
+
+const runningCopies = (instances: readonly JudgedInstance[]): readonly Copy[] =>
+  instances.flatMap(({ node, unit, unreachable }): Copy[] =>
+    unit === undefined || unreachable || isDownForGood(unit) || isStopping(unit) ? [] : [{ node, unit }],
+  );
+
+/** True if the copy has run for longer than a deployment takes, while another one was left stopped. */
+const hasLongRunAlone = (
+  { facts, nowMs }: JudgeInput,
+  copy: Copy,
+  installed: readonly Copy[],
+  manager: Placed['manager'],
+): boolean => {
+  // If the service were meant to run on several nodes, the manager would have started it wherever the manager runs.
+  const isLeftStopped = ({ node, unit }: Copy): boolean =>
+    isDownForGood(unit) && (manager === undefined || runsManager(facts.units.get(node), manager) === true);
+  return installed.some(isLeftStopped) && nowMs - startedAt(facts, copy) > DEPLOYMENT_MS;
+};
+
+type ObservedCopies = {
+  readonly installed: readonly Copy[];
+  readonly running: readonly Copy[];
+  readonly manager: Placed['manager'];
+};
+
+/** Follows a move or an added copy. The loss of a copy does not change where the service belongs. */
+const updatePlacement = (
+  input: JudgeInput,
+  placement: Placed,
+  { installed, running, manager }: ObservedCopies,
+): Placed => {
+  const { facts } = input;
+  const { nodes: previousNodes, isSingle } = placement;
+  const nodes = running.map(({ node }) => node);
+  const [first, ...otherCopies] = running;
+  if (first === undefined || running.length < previousNodes.length) return placement;
+  if (otherCopies.length === 0) {
+    const hasMoved = previousNodes.length === 1 && previousNodes[0] !== first.node;
+    return {
+      ...placement,
+      nodes,
+      isSingle: isSingle || hasMoved || hasLongRunAlone(input, first, installed, manager),
+    };
+  }
+  if (running.length === previousNodes.length) return { ...placement, nodes };
+  if (!runConcurrently(facts, running)) return placement;
+  const hasUnmanagedCopy = manager !== undefined && !running.every((copy) => isControlled(facts, copy));
+  return isSingle || hasUnmanagedCopy ? { ...placement, copies: nodes } : { ...placement, nodes };
 };
 
 /**
@@ -84,49 +150,29 @@ export const placedOf = (
   service: Service,
   instances: readonly JudgedInstance[],
 ): Placed | undefined => {
-  const { facts, previous, nowMs } = input;
-  const before = previous?.services.get(service.name)?.placed;
+  const { facts, previous } = input;
+  const previousPlacement = previous?.services.get(service.name)?.placed;
   const mayBePlaced = instances.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
-  if (
-    (!mayBePlaced && before === undefined) ||
-    service.quorum ||
-    isSystemOrJob(service) ||
-    hasSeveralUnits(service)
-  )
-    return undefined;
-  // Even an old snapshot is valid here: neither the manager's drop-in file nor the unit's enablement changes often.
-  const installed = instances.flatMap(({ node }): Copy[] => {
-    const unit = unitOn({ facts }, node, service.unit);
-    return unit === undefined || isMissing(unit) ? [] : [{ node, unit }];
-  });
-  const running = instances.flatMap(({ node, unit, unreachable }): Copy[] =>
-    unit === undefined || unreachable || isDownForGood(unit) || isStopping(unit) ? [] : [{ node, unit }],
-  );
+  if (!mayBePlaced && previousPlacement === undefined) return undefined;
+  if (!supportsPlacement(service)) return undefined;
+  const installed = installedCopies(facts, service, instances);
+  const running = runningCopies(instances);
   const namedManager = installed.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
-  const manager = namedManager ?? (running.length === 0 ? before?.manager : undefined);
+  const manager = namedManager ?? (running.length === 0 ? previousPlacement?.manager : undefined);
   const isNeverStartedAtBoot =
     installed.length > 0 && installed.every(({ node, unit }) => missesBoot(facts, node, unit));
   // A service that is being retired node by node does not become a placed one when a single copy is left.
   const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
   if (manager === undefined && (!isNeverStartedAtBoot || isRetiring)) return undefined;
 
-  const { nodes: previousNodes = earlierCopies(input, service, instances), isSingle = false } = before ?? {};
-  const unchanged: Placed = { manager: manager ?? before?.manager, nodes: previousNodes, isSingle };
-  const nodes = running.map(({ node }) => node);
-  const [first, ...others] = running;
-  if (first === undefined || running.length < previousNodes.length) return unchanged;
-  if (others.length === 0) {
-    const hasMoved = previousNodes.length === 1 && previousNodes[0] !== first.node;
-    // If the service were meant to run on several nodes, the manager would have started it wherever the manager runs.
-    const isLeftStopped = ({ node, unit }: Copy): boolean =>
-      isDownForGood(unit) && (manager === undefined || runsManager(facts.units.get(node), manager) === true);
-    const isLongAlone = installed.some(isLeftStopped) && nowMs - startedAt(facts, first) > DEPLOYMENT_MS;
-    return { ...unchanged, nodes, isSingle: isSingle || hasMoved || isLongAlone };
-  }
-  if (running.length === previousNodes.length) return { ...unchanged, nodes };
-  if (!runTogether(facts, running)) return unchanged;
-  const hasUnmanagedCopy = manager !== undefined && !running.every((copy) => isControlled(facts, copy));
-  return isSingle || hasUnmanagedCopy ? { ...unchanged, copies: nodes } : { ...unchanged, nodes };
+  const { nodes: previousNodes = earlierCopies(input, service, instances), isSingle = false } =
+    previousPlacement ?? {};
+  const placement: Placed = {
+    manager: manager ?? previousPlacement?.manager,
+    nodes: previousNodes,
+    isSingle,
+  };
+  return updatePlacement(input, placement, { installed, running, manager });
 };
 
 const withVerdict = (
@@ -149,26 +195,26 @@ export const withPlacement = (
 ): readonly JudgedInstance[] => {
   const isDown = ({ unit, unreachable }: JudgedInstance): boolean =>
     unit !== undefined && !unreachable && isDownForGood(unit);
-  const running = instances.filter(
-    (one) => one.unit !== undefined && !one.unreachable && !isDown(one),
+  const runningCount = instances.filter(
+    (instance) => instance.unit !== undefined && !instance.unreachable && !isDown(instance),
   ).length;
   const failed = instances.filter(({ unit }) => hasFailed(unit));
   // If the service runs nowhere, blame the nodes where it has failed, else those where it ran last. It may run on a
   // node not yet polled.
   const [blamed = instances] = [
-    running === 0 ? failed : [],
+    runningCount === 0 ? failed : [],
     instances.filter(({ node }) => nodes.includes(node)),
     instances.filter(({ unit }) => unit === undefined),
     instances.filter(({ unit }) => !isMissing(unit)),
   ].filter(({ length }) => length > 0);
-  const isComplete = running >= Math.max(1, nodes.length);
+  const isComplete = runningCount >= Math.max(1, nodes.length);
   return instances.map((instance) => {
     if (copies.includes(instance.node))
       return withVerdict(instance, 'degraded', { kind: 'duplicate', nodes: copies });
     if (!isDown(instance)) return instance;
     if (isComplete || !blamed.includes(instance))
       return { ...withVerdict(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
-    if (running > 0 || instance.reason?.kind !== 'stopped') return instance;
+    if (runningCount > 0 || instance.reason?.kind !== 'stopped') return instance;
     const placingManager = manager ?? managerOn(facts.units.get(instance.node));
     return placingManager === undefined
       ? instance
@@ -178,15 +224,15 @@ export const withPlacement = (
 
 /**
  * Marks the members that were removed, or stopped and disabled, as healthy, unless a dependent fails without them. This
- * applies only to a discovered topology: a topology file or a cluster manager says that they should run. `all` holds
- * the instances of all services.
+ * applies only to a discovered topology: a topology file or a cluster manager says that they should run. `allInstances`
+ * holds the instances of all services.
  */
 export const withRetired = (
   input: JudgeInput,
   service: Service,
   placed: Placed | undefined,
   members: readonly JudgedInstance[],
-  all: readonly JudgedInstance[],
+  allInstances: readonly JudgedInstance[],
 ): readonly JudgedInstance[] => {
   const { topology, facts } = input;
   if (!topology.isFound || placed?.manager || placed?.isSingle) return members;
@@ -205,16 +251,16 @@ export const withRetired = (
   const isVoting = service.quorum !== undefined && service.quorum.votes === undefined;
   if (isVoting && remaining.some(({ clusterSize }) => clusterSize !== remaining.length)) return members;
   const callers = dependentsOf(topology, service.name).map((one) => one.service);
-  const failingCallers = all.filter(
-    (one) => callers.includes(one.service) && isUp(one.unit) && isNotServing(one),
+  const failingCallers = allInstances.filter(
+    (instance) => callers.includes(instance.service) && isUp(instance.unit) && isNotServing(instance),
   );
   return members.map((member) => {
-    const how = retirementOf(member);
+    const retirement = retirementOf(member);
     if (
-      how === undefined ||
+      retirement === undefined ||
       failingCallers.some(({ node }) => remaining.length === 0 || node === member.node)
     )
       return member;
-    return { ...withVerdict(member, 'ok', { kind: 'retired', how }), checks: [], stale: false };
+    return { ...withVerdict(member, 'ok', { kind: 'retired', how: retirement }), checks: [], stale: false };
   });
 };

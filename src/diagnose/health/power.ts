@@ -1,6 +1,6 @@
 /**
  * Detects a node that is shutting down or booting, so that its services are not reported as failed. Such a node refuses
- * the connections of both ssh (the `link`) and the health checks, whereas a node without power is silent. This file
+ * the connections of both ssh and the health checks, whereas a node without power is silent. This file
  * also decides whether the node's first snapshot, the state of its systemd units, is still to be expected. Pure.
  */
 
@@ -36,13 +36,16 @@ const BOOT_SSH_FAILURES: ReadonlySet<SshFailureKind> = new Set([
  * as up from the first new snapshot on.
  */
 const sshOutage = (
-  link: LinkState | undefined,
+  connection: LinkState | undefined,
   snapshot: NodeUnits | undefined,
 ): { kind?: SshFailureKind; sinceMs?: number } | undefined => {
-  if (link === undefined || link.state === 'none') return undefined;
-  if (link.state === 'up' && (link.goneMs === undefined || (snapshot?.atMs ?? 0) >= link.sinceMs))
+  if (connection === undefined || connection.state === 'none') return undefined;
+  if (
+    connection.state === 'up' &&
+    (connection.goneMs === undefined || (snapshot?.atMs ?? 0) >= connection.sinceMs)
+  )
     return undefined;
-  return { kind: sshFailureOf(link)?.kind, sinceMs: link.goneMs };
+  return { kind: sshFailureOf(connection)?.kind, sinceMs: connection.goneMs };
 };
 
 /**
@@ -53,17 +56,17 @@ const sshOutage = (
 const lastResponses = (
   { history }: CheckFacts,
   fall: number,
-): { readonly answeredMs: number; readonly refusedMs?: number } => {
+): { readonly respondedMs: number; readonly refusedMs?: number } => {
   let refusedMs: number | undefined;
   const isSilent = history
     .slice(-fall)
     .every(({ failure }) => failure !== undefined && isUnreachable(failure));
   for (const { atMs, ok, failure } of history.toReversed()) {
     if (failure === 'refused' && !isSilent) refusedMs = atMs;
-    else if (ok || isAnswer(failure)) return { answeredMs: atMs, ...(refusedMs && { refusedMs }) };
+    else if (ok || isAnswer(failure)) return { respondedMs: atMs, ...(refusedMs && { refusedMs }) };
     else if (refusedMs !== undefined) break;
   }
-  return { answeredMs: Number.NEGATIVE_INFINITY, ...(refusedMs && { refusedMs }) };
+  return { respondedMs: Number.NEGATIVE_INFINITY, ...(refusedMs && { refusedMs }) };
 };
 
 /** The newest snapshot reports a shutdown, and is recent. */
@@ -79,44 +82,60 @@ export const isBooting = ({ reason }: { readonly reason: Reason | undefined }): 
   reason?.kind === 'node-unreachable' && reason.power === 'booting';
 
 /** True if no snapshot has arrived since ssh was last down, and the state of ssh does not rule one out. */
-export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits | undefined): boolean => {
-  const outage = sshOutage(link, snapshot);
-  if (outage === undefined) return link?.state === 'up' && snapshot === undefined;
+export const isSnapshotDue = (
+  connection: LinkState | undefined,
+  snapshot: NodeUnits | undefined,
+): boolean => {
+  const outage = sshOutage(connection, snapshot);
+  if (outage === undefined) return connection?.state === 'up' && snapshot === undefined;
   return outage.kind === undefined || BOOT_SSH_FAILURES.has(outage.kind);
 };
 
 /** True if this process polls continuously. A command that polls once cannot wait for a node to finish booting. */
 export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
 
+/**
+ * When the last check began to be refused, ms; undefined if none is refused, or if one responded after ssh was gone.
+ */
+const checksRefusedSinceMs = (
+  checks: readonly CheckFacts[],
+  options: JudgeOptions,
+  sshDownSinceMs = Number.NEGATIVE_INFINITY,
+): number | undefined => {
+  let refusedMs: number | undefined;
+  for (const facts of checks) {
+    const { fall } = scheduleOf(facts.target.spec, options);
+    const last = lastResponses(facts, fall);
+    if (last.respondedMs > sshDownSinceMs + STOPPING_MS) return undefined;
+    if (last.refusedMs === undefined || facts.failuresInRow < fall) continue;
+    refusedMs = Math.max(refusedMs ?? 0, last.refusedMs);
+  }
+  return refusedMs;
+};
+
 /** Returns `stopping` for a shutdown or, for a presumed boot, the time since which connections are refused, ms. */
 const powerEvidenceOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
-  link: LinkState | undefined,
+  connection: LinkState | undefined,
   options: JudgeOptions,
   nowMs: number,
-  before: PowerTransition | undefined,
+  previousPower: PowerTransition | undefined,
 ): 'stopping' | number | undefined => {
   // A failure at the jump host says nothing about the node behind it.
-  if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;
-  const isStillBooting = hasBootGrace(options) && before === 'booting' && isSnapshotDue(link, snapshot);
-  const outage = sshOutage(link, snapshot) ?? (isStillBooting ? {} : undefined);
+  if (connection !== undefined && sshFailureOf(connection)?.atJump === true) return undefined;
+  const isStillBooting =
+    hasBootGrace(options) && previousPower === 'booting' && isSnapshotDue(connection, snapshot);
+  const outage = sshOutage(connection, snapshot) ?? (isStillBooting ? {} : undefined);
   if (outage === undefined) {
-    const hasShutDown = link?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
+    const hasShutDown =
+      connection?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
     return hasShutDown ? 'stopping' : undefined;
   }
   if (outage.kind !== undefined && !BOOT_SSH_FAILURES.has(outage.kind)) return undefined;
   // ssh has never worked: the host can only be booting if it has refused ssh, too.
   if (outage.sinceMs === undefined && outage.kind !== 'refused' && !isStillBooting) return undefined;
-  let refusedMs: number | undefined;
-  for (const facts of checks) {
-    const { fall } = scheduleOf(facts.target.spec, options);
-    const last = lastResponses(facts, fall);
-    if (last.answeredMs > (outage.sinceMs ?? Number.NEGATIVE_INFINITY) + STOPPING_MS) return undefined;
-    if (last.refusedMs === undefined || facts.failuresInRow < fall) continue;
-    refusedMs = Math.max(refusedMs ?? 0, last.refusedMs);
-  }
-  return refusedMs;
+  return checksRefusedSinceMs(checks, options, outage.sinceMs);
 };
 
 /** True if the check was refused within `BOOT_MS`. After a longer silence, a refusal belongs to a new boot. */
@@ -125,22 +144,23 @@ const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
 
 /**
  * `power` is undefined when the host neither shuts down nor boots, as far as can be seen. The start of a boot is taken
- * over from `before`, because the history of a check may be shorter than a boot.
+ * over from `previous`, because the history of a check may be shorter than a boot.
  */
 export const powerOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
-  link: LinkState | undefined,
+  connection: LinkState | undefined,
   options: JudgeOptions,
   nowMs: number,
-  before: NodeState | undefined,
+  previous: NodeState | undefined,
 ): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
-  const evidence = powerEvidenceOf(checks, snapshot, link, options, nowMs, before?.power);
+  const evidence = powerEvidenceOf(checks, snapshot, connection, options, nowMs, previous?.power);
   if (evidence === 'stopping') return { power: evidence };
-  const previousSinceMs = before?.refusingSinceMs;
+  const previousSinceMs = previous?.refusingSinceMs;
   if (evidence === undefined) {
     if (previousSinceMs === undefined) return {};
-    const isBack = checks.some(isAnswering) || (link?.state === 'up' && !isSnapshotDue(link, snapshot));
+    const isBack =
+      checks.some(isAnswering) || (connection?.state === 'up' && !isSnapshotDue(connection, snapshot));
     return isBack || !checks.some(hasRefusedLately) ? {} : { refusingSinceMs: previousSinceMs };
   }
   const sinceMs = Math.min(evidence, previousSinceMs ?? evidence);
@@ -167,8 +187,8 @@ export const awaitsFirstPoll = (
   nowMs: number,
 ): boolean => {
   if (facts.units.has(node) || nowMs - facts.startedAtMs >= options.firstPollMs) return false;
-  const link = facts.links.get(node);
-  if (link === undefined || link.state === 'none') return false;
-  const failure = sshFailureOf(link);
+  const connection = facts.links.get(node);
+  if (connection === undefined || connection.state === 'none') return false;
+  const failure = sshFailureOf(connection);
   return failure === undefined || (failure.kind === 'refused' && !wasUp(checks));
 };

@@ -47,7 +47,7 @@ const rivalsAmong = (
   );
   const candidates = [
     primaries.filter(({ node }) => group.includes(node)),
-    ...[...byId.values()].map((sharing) => sharing.map(({ member }) => member)),
+    ...[...byId.values()].map((entries) => entries.map(({ member }) => member)),
   ];
   return candidates.find(({ length }) => length > 1) ?? [];
 };
@@ -64,41 +64,44 @@ const replicatingMembers = (members: readonly JudgedInstance[]): readonly Judged
 };
 
 /** Adds members that belong together to the group, or replaces the group if none of them is in it. */
-const withMembers = (group: readonly NodeName[], together: readonly NodeName[]): readonly NodeName[] => {
-  if (together.length < 2) return group;
-  return together.some((node) => group.includes(node)) ? [...new Set([...group, ...together])] : together;
+const withMembers = (group: readonly NodeName[], newMembers: readonly NodeName[]): readonly NodeName[] => {
+  if (newMembers.length < 2) return group;
+  return newMembers.some((node) => group.includes(node))
+    ? [...new Set([...group, ...newMembers])]
+    : newMembers;
 };
 
 const primaryRunsOf = (
   members: readonly JudgedInstance[],
-  before: Primaries | undefined,
+  previousPrimaries: Primaries | undefined,
 ): Primaries['primaryRuns'] =>
   members.flatMap(({ node, raft, unit }) => {
     if (raft === 'leader') return { node, invocation: unit?.invocation };
-    const run = before?.primaryRuns.find((one) => one.node === node);
+    const run = previousPrimaries?.primaryRuns.find((one) => one.node === node);
     const hasStartedAsReplica = raft === 'follower' && isUp(unit) && unit?.invocation !== run?.invocation;
     return run === undefined || hasStartedAsReplica ? [] : run;
   });
 
-/** Judges the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
+/** Evaluates the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
 export const judgePrimaries = (
   { topology, facts, options, nowMs, previous }: JudgeInput,
   service: Service,
   members: readonly JudgedInstance[],
 ): Primaries | undefined => {
   if (service.quorum !== undefined || !isAsync(service)) return undefined;
-  const before = previous?.services.get(service.name)?.primaries;
-  const group = (before ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
+  const previousPrimaries = previous?.services.get(service.name)?.primaries;
+  const group =
+    (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
   const primaries = members.filter(({ raft }) => raft === 'leader');
-  const nodes = share(before?.nodes, nodesOf(primaries));
+  const nodes = share(previousPrimaries?.nodes, nodesOf(primaries));
   // The clock may have been set back.
-  const sinceMs = before?.nodes === nodes ? Math.min(before.sinceMs, nowMs) : nowMs;
+  const sinceMs = previousPrimaries?.nodes === nodes ? Math.min(previousPrimaries.sinceMs, nowMs) : nowMs;
   // A command that polls only once cannot wait, and reports what it sees.
   const hasLasted = (ms: number): boolean => !hasBootGrace(options) || nowMs - sinceMs >= ms;
 
   const rivals = rivalsAmong(primaries, group, facts);
   const graceMs = rivals.every(({ fixedRole }) => fixedRole) ? POLL_OVERLAP_MS : FAILOVER_MS;
-  const isSplit = rivals.length > 0 && (before?.isSplit === true || hasLasted(graceMs));
+  const isSplit = rivals.length > 0 && (previousPrimaries?.isSplit === true || hasLasted(graceMs));
   // While one of two groups changes its primary, its replicas seem to follow the primary of the other group.
   const isSettled = topology.unreadNodes === undefined && (members.length === 2 || hasLasted(FAILOVER_MS));
   const replicating = isSettled ? replicatingMembers(members) : [];
@@ -107,7 +110,7 @@ export const judgePrimaries = (
     sinceMs,
     group: withMembers(group, nodesOf(isSplit ? rivals : replicating)),
     rivals: nodesOf(rivals),
-    primaryRuns: share(before?.primaryRuns, primaryRunsOf(members, before)),
+    primaryRuns: share(previousPrimaries?.primaryRuns, primaryRunsOf(members, previousPrimaries)),
     isSplit,
   };
 };

@@ -1,7 +1,7 @@
 /**
- * Judges an instance (one service on one node) by statistics from the nodes' kernels, which show faults that a health
- * check misses: a main process that is gone, suspended or out of file descriptors, connection attempts from other nodes
- * that get no answer, and a slow network link. Pure.
+ * Evaluates an instance (one service on one node) by statistics from the nodes' kernels, which show faults that a
+ * health check misses: a main process that is gone, suspended or out of file descriptors, connection attempts from
+ * other nodes that get no answer, and a slow network link. Pure.
  */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
@@ -19,15 +19,15 @@ type UnansweredConnection = { readonly from: NodeName; readonly port: number };
 export const unansweredByNode = (
   processStats: ClusterFacts['processStats'],
 ): ReadonlyMap<NodeName, readonly UnansweredConnection[]> => {
-  const all = [...processStats].flatMap(([from, { unanswered }]) =>
+  const attempts = [...processStats].flatMap(([from, { unanswered }]) =>
     unanswered.flatMap(({ host, port }) => {
-      const [owner, ...others] = [...processStats].filter(([, { addresses }]) => addresses.includes(host));
-      return owner === undefined || others.length > 0 || owner[0] === from
-        ? []
-        : [{ to: owner[0], from, port }];
+      const [to, ...otherOwners] = [...processStats].flatMap(([node, { addresses }]) =>
+        addresses.includes(host) ? [node] : [],
+      );
+      return to === undefined || otherOwners.length > 0 || to === from ? [] : [{ to, from, port }];
     }),
   );
-  return Map.groupBy(all, ({ to }) => to);
+  return Map.groupBy(attempts, ({ to }) => to);
 };
 
 /** The unanswered connections to a node, by the service whose port they are for. */
@@ -48,33 +48,37 @@ export const unansweredServices = (
 export const slowLinks = (
   processStats: ClusterFacts['processStats'],
 ): ReadonlyMap<NodeName, SlowLinkFault> => {
-  const slow = [...processStats].flatMap(([node, { roundTripMs: ms }]) =>
+  const slowNodes = [...processStats].flatMap(([node, { roundTripMs: ms }]) =>
     ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
   );
-  return new Map(2 * slow.length < processStats.size ? slow : []);
+  return new Map(2 * slowNodes.length < processStats.size ? slowNodes : []);
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
 export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
   if (hasLostMainProcess(unit)) return plainVerdict('down', { kind: 'process', fault: 'gone' });
-  const found = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
-  if (found === undefined || !isUp(unit)) return undefined;
-  const { fault, limit } = found;
+  const processFault = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
+  if (processFault === undefined || !isUp(unit)) return undefined;
+  const { fault, limit } = processFault;
   return plainVerdict('down', { kind: 'process', fault, ...(limit !== undefined && { limit }) });
 };
 
 /** Replaces the verdict from the checks where the kernel's statistics show a fault of a running unit. */
 export const withProcessStats = (
   { nodeContext, service }: InstanceInput,
-  judged: InstanceVerdict,
+  baseVerdict: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
-  if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return judged;
+  if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return baseVerdict;
   const processVerdict = judgeProcess(nodeContext, unit);
-  const { verdict } = judged;
+  const { verdict } = baseVerdict;
   // A process without free file descriptors still serves its existing connections, and may still lead its group.
-  const hasAnswers = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
-  if (processVerdict?.reason?.kind === 'process' && processVerdict.reason.fault === 'no-files' && hasAnswers)
+  const isResponding = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
+  if (
+    processVerdict?.reason?.kind === 'process' &&
+    processVerdict.reason.fault === 'no-files' &&
+    isResponding
+  )
     return { ...processVerdict, verdict: 'degraded' };
   // The unit's remaining processes may still do a part of its work.
   if (processVerdict && hasLostMainProcess(unit) && hasProcesses(unit) && verdict !== 'down')
@@ -85,7 +89,7 @@ export const withProcessStats = (
     unanswered === undefined ||
     !['ok', 'degraded', 'down'].includes(verdict)
   )
-    return processVerdict ?? judged;
+    return processVerdict ?? baseVerdict;
   const { from, port } = unanswered;
   return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, { kind: 'unheard', from, port });
 };

@@ -1,6 +1,6 @@
 /**
  * Computes the quorum state of a replicated service from its members' health checks: who votes, who leads, and where
- * the members contradict each other. The standing is `held`, `lost`, `forming` (never held yet) or `unknown`. A Raft
+ * the members contradict each other. The status is `held`, `lost`, `forming` (never held yet) or `unknown`. A Raft
  * group needs a majority. A single-writer group, whose leader an external tool chooses, sets `quorum.votes` instead and
  * needs a leader. The inventory is the list of watched nodes, which may lack some members. Pure.
  */
@@ -74,7 +74,7 @@ const settledForMs = (voters: readonly Member[]): number =>
 const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) > 0;
 
 /** `outside`: how many members are not in the inventory; each of them may vote. */
-type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
+type GroupSize = { readonly expected: number; readonly needed: number; readonly outside: number };
 
 type QuorumContext = {
   /** This process keeps watching, and so can wait for nodes to boot. */
@@ -85,8 +85,8 @@ type QuorumContext = {
   readonly needsLostQuorum: boolean;
 };
 
-/** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
-type Group = Size &
+/** A group at one evaluation. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
+type Group = GroupSize &
   Omit<QuorumContext, 'hasGrace'> & {
     readonly service: Service;
     readonly members: readonly Member[];
@@ -99,10 +99,10 @@ type Group = Size &
 /** The size on which more than half of the members that report one agree, else the size that the leader reports. */
 const reportedSize = (members: readonly Member[]): number | undefined => {
   const reportedSizes = members.flatMap(({ clusterSize }) => clusterSize ?? []).filter(Number.isSafeInteger);
-  const agreed = reportedSizes.find(
+  const majoritySize = reportedSizes.find(
     (size) => 2 * reportedSizes.filter((other) => other === size).length > reportedSizes.length,
   );
-  return agreed ?? newestLeader(members)?.clusterSize;
+  return majoritySize ?? newestLeader(members)?.clusterSize;
 };
 
 /**
@@ -116,9 +116,9 @@ const sizeOf = (
   members: readonly Member[],
   voteless: readonly Member[],
   previous: QuorumState | undefined,
-): Size => {
-  const before = previous?.faults.find((fault) => fault.kind === 'beyond-inventory')?.size;
-  const reported = reportedSize(members.filter(isVoting)) ?? reportedSize(voteless) ?? before ?? 0;
+): GroupSize => {
+  const previousSize = previous?.faults.find((fault) => fault.kind === 'beyond-inventory')?.size;
+  const reported = reportedSize(members.filter(isVoting)) ?? reportedSize(voteless) ?? previousSize ?? 0;
   // At least one member has a vote, even if none of these does.
   const expected = Math.max(1, members.length, Math.ceil(reported));
   return { expected, needed: quorum?.votes ?? votesNeeded(expected), outside: expected - members.length };
@@ -149,8 +149,8 @@ export const newestLeader = (members: readonly Member[]): Member | undefined =>
     .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
 
 /** One of the service's checks reads a field with this role. */
-export const hasFieldOf = ({ checks }: Service, wanted: BodyField['role']): boolean =>
-  checks.some((check) => fieldsOf(check).some(({ role }) => role === wanted));
+export const hasFieldOf = ({ checks }: Service, wantedRole: BodyField['role']): boolean =>
+  checks.some((check) => fieldsOf(check).some(({ role }) => role === wantedRole));
 
 const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
 
@@ -189,8 +189,8 @@ const leaderlessSince = ({ service, voters, outside, previous }: Group): number 
   return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(voters));
 };
 
-/** The standing of a single-writer group without a visible leader. Once lost, it stays lost until a leader is seen. */
-const leaderlessStanding = (
+/** The status of a single-writer group without a visible leader. Once lost, it stays lost until a leader is seen. */
+const leaderlessStatus = (
   { service, members, voters, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
@@ -212,9 +212,9 @@ const leaderlessStanding = (
  */
 const isLeaderless = (
   { service, members, voters, needed, outside }: Group,
-  standing: QuorumState['standing'],
+  status: QuorumState['standing'],
 ): boolean => {
-  if (standing !== 'held') return standing === 'lost';
+  if (status !== 'held') return status === 'lost';
   // The leader may be outside the inventory; a follower then proves that there is one.
   if (outside > 0) return false;
   if (members.filter(leadsOrFollows).length < needed) return true;
@@ -235,18 +235,18 @@ const faultsOf = (
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
   const leaders = voters.filter(({ raft, mayBeSteppingDown }) => raft === 'leader' && !mayBeSteppingDown);
-  const concurrent = leaders.filter((one) =>
-    leaders.some((other) => other !== one && isConfirmedPair(one, other)),
+  const concurrentLeaders = leaders.filter((member) =>
+    leaders.some((other) => other !== member && isConfirmedPair(member, other)),
   );
-  if (concurrent.length > 1)
-    faults.push({ kind: 'two-leaders', nodes: concurrent.map((member) => member.node) });
+  if (concurrentLeaders.length > 1)
+    faults.push({ kind: 'two-leaders', nodes: concurrentLeaders.map((member) => member.node) });
   if (leaderless) faults.push({ kind: 'no-leader' });
   const sizes = new Map(
     voters.flatMap(({ node, clusterSize }) => (clusterSize === undefined ? [] : [[node, clusterSize]])),
   );
   // Members are compared in pairs only if the sizes differ: in a large group that agrees, this would be slow.
   const isDisputed = new Set(sizes.values()).size > 1;
-  if (isDisputed && voters.some((one) => voters.some((other) => isSizeDispute(one, other)))) {
+  if (isDisputed && voters.some((member) => voters.some((other) => isSizeDispute(member, other)))) {
     faults.push({ kind: 'size-disagreement', sizes });
   }
   if (outside > 0) faults.push({ kind: 'beyond-inventory', size: expected, watched: members.length });
@@ -265,20 +265,27 @@ const startingMembers = ({ service, members, previous, watchedMs }: Group): read
       !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
   );
 
-const standingOf = (group: Group): QuorumState['standing'] => {
+const statusByVotes = (group: Group): QuorumState['standing'] => {
   const { members, voters, needed, outside, previous } = group;
-  const withLeader = members.filter(leadsOrFollows).length;
-  if (withLeader >= needed) return 'held';
+  const confirmedVotes = members.filter(leadsOrFollows).length;
+  if (confirmedVotes >= needed) return 'held';
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
-  if (outside > 0 && withLeader > 0 && withLeader === members.length && withLeader + outside >= needed)
+  if (
+    outside > 0 &&
+    confirmedVotes > 0 &&
+    confirmedVotes === members.length &&
+    confirmedVotes + outside >= needed
+  )
     return 'held';
   // An election between two polls is not a loss. The quorum is lost only if too few members lead or follow after all of
   // them were polled again.
   if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
-  const unseen = members.filter(mayVote).length + outside;
-  if (withLeader + unseen >= needed) return 'unknown';
+  const possibleVotes = members.filter(mayVote).length + outside;
+  if (confirmedVotes + possibleVotes >= needed) return 'unknown';
   const starting = startingMembers(group).length;
-  return previous?.everHeld !== true && withLeader + unseen + starting >= needed ? 'forming' : 'lost';
+  return previous?.everHeld !== true && confirmedVotes + possibleVotes + starting >= needed
+    ? 'forming'
+    : 'lost';
 };
 
 /**
@@ -286,22 +293,24 @@ const standingOf = (group: Group): QuorumState['standing'] => {
  * for at most the time of one boot. `begunAfterMs` is the start of that period, and is reset once all nodes are
  * unreachable.
  */
-const whilePoweringOn = (
+const withPowerOnGrace = (
   group: Group,
-  standing: QuorumState['standing'],
+  status: QuorumState['standing'],
 ): Pick<QuorumState, 'standing' | 'begunAfterMs'> => {
   const { members, previous, watchedMs } = group;
   const starting = startingMembers(group);
   const responding = members.filter((member) => !member.unreachable || isBooting(member));
-  if (standing === 'held' || previous?.everHeld === true || responding.length === 0) return { standing };
+  if (status === 'held' || previous?.everHeld === true || responding.length === 0)
+    return { standing: status };
   const isPoweringOn =
-    standing === 'lost' &&
+    status === 'lost' &&
     responding.every((member) => mayVote(member) || (starting.includes(member) && member.verdict !== 'late'));
   const previousMs = previous?.begunAfterMs;
-  if (!isPoweringOn) return { standing, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
+  if (!isPoweringOn)
+    return { standing: status, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
   // The clock may have been set back.
   const begunAfterMs = Math.min(previousMs ?? watchedMs, watchedMs);
-  if (watchedMs - begunAfterMs >= BOOT_MS) return { standing, begunAfterMs };
+  if (watchedMs - begunAfterMs >= BOOT_MS) return { standing: status, begunAfterMs };
   return { standing: starting.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
@@ -317,15 +326,13 @@ export const isWorking = ({
   reason,
   checks,
   degradedBy,
-}: Pick<Member, 'verdict' | 'reason' | 'checks' | 'degradedBy'>): boolean =>
-  verdict === 'ok' ||
-  degradedBy !== undefined ||
-  (verdict === 'degraded' &&
-    FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) &&
-    checks?.every((check) => check.verdict === 'ok') === true) ||
-  reason?.kind === 'slow' ||
-  ((reason?.kind !== 'checks' || reason.checks === 1) &&
-    (namedFault(reason)?.refuses === true || suffersForPeer({ reason })));
+}: Pick<Member, 'verdict' | 'reason' | 'checks' | 'degradedBy'>): boolean => {
+  if (verdict === 'ok' || degradedBy !== undefined || reason?.kind === 'slow') return true;
+  const passesChecks = checks?.every((check) => check.verdict === 'ok') === true;
+  if (verdict === 'degraded' && FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) && passesChecks) return true;
+  const hasSingleFault = reason?.kind !== 'checks' || reason.checks === 1;
+  return hasSingleFault && (namedFault(reason)?.refuses === true || suffersForPeer({ reason }));
+};
 
 /**
  * The members with the roles by which they are counted: if no check reports roles, each working member is a follower.
@@ -358,12 +365,15 @@ export const judgeQuorum = (
   const group = { service, members, voters, previous, watchedMs, ...context, ...size };
   const { expected, needed } = group;
   const unledSinceMs = leaderlessSince(group);
-  const byCount = unledSinceMs === undefined ? standingOf(group) : leaderlessStanding(group, unledSinceMs);
-  const { standing: withGrace, begunAfterMs } =
-    hasGrace && unledSinceMs === undefined ? whilePoweringOn(group, byCount) : { standing: byCount };
+  const countedStatus =
+    unledSinceMs === undefined ? statusByVotes(group) : leaderlessStatus(group, unledSinceMs);
+  const { standing: statusWithGrace, begunAfterMs } =
+    hasGrace && unledSinceMs === undefined
+      ? withPowerOnGrace(group, countedStatus)
+      : { standing: countedStatus };
   const isLeaderOutside = isLedFromElsewhere(group);
-  const standing = withGrace === 'lost' && isLeaderOutside ? 'unknown' : withGrace;
-  const leaderless = isLeaderless(group, standing);
+  const status = statusWithGrace === 'lost' && isLeaderOutside ? 'unknown' : statusWithGrace;
+  const leaderless = isLeaderless(group, status);
   const leader = leaderless ? undefined : newestLeader(voters);
   return {
     service: service.name,
@@ -372,8 +382,8 @@ export const judgeQuorum = (
     expected,
     needed,
     votes: votesAmong(members, needed).length,
-    standing,
-    ...(standing === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
+    standing: status,
+    ...(status === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
     ...(leader === undefined ? {} : { leader: leader.node }),
     ...(unledSinceMs === undefined ? {} : { unledSinceMs }),
     ...(begunAfterMs === undefined ? {} : { begunAfterMs }),

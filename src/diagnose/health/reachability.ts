@@ -19,8 +19,8 @@ export const isUnreachable = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'unreachable' || isUnsent(kind);
 
 /** True if ssh gets no response from the node. For a node without checks, this is the only sign of an outage. */
-export const isSshSilent = (link: LinkState | undefined): boolean => {
-  const failure = sshFailureOf(link);
+export const isSshSilent = (connection: LinkState | undefined): boolean => {
+  const failure = sshFailureOf(connection);
   if (failure === undefined || failure.atJump || failure.isHostUp) return false;
   return failure.kind === 'timeout' || failure.kind === 'unreachable';
 };
@@ -53,8 +53,8 @@ const respondedAtMs = ({ history }: CheckFacts): number =>
 
 /** When the check's current run of unanswered polls began, ms. An earlier refusal counts as a response. */
 const silentSinceMs = ({ history, firstFailure }: CheckFacts): number => {
-  const responded = history.findLastIndex(isResponse);
-  return (responded < 0 ? firstFailure : history[responded + 1])?.atMs ?? 0;
+  const lastResponseIndex = history.findLastIndex(isResponse);
+  return (lastResponseIndex < 0 ? firstFailure : history[lastResponseIndex + 1])?.atMs ?? 0;
 };
 
 /**
@@ -114,10 +114,12 @@ export type Responses = {
   readonly polledMs: number;
 };
 
-/** When the run of responses began that ends at `respondedAt`; -Infinity: there was no silence before it. */
-const returnedAtMs = (history: CheckFacts['history'], respondedAt: number): number => {
-  const silent = history.findLastIndex((sample, at) => at <= respondedAt && !isResponse(sample));
-  return (silent < 0 ? undefined : history[silent + 1]?.atMs) ?? Number.NEGATIVE_INFINITY;
+/** When the run of responses began that ends at `lastResponseIndex`; -Infinity: there was no silence before it. */
+const returnedAtMs = (history: CheckFacts['history'], lastResponseIndex: number): number => {
+  const lastSilenceIndex = history.findLastIndex(
+    (sample, index) => index <= lastResponseIndex && !isResponse(sample),
+  );
+  return (lastSilenceIndex < 0 ? undefined : history[lastSilenceIndex + 1]?.atMs) ?? Number.NEGATIVE_INFINITY;
 };
 
 /** True if the check's last poll got a response, even a refusal. */
@@ -140,24 +142,24 @@ export const responsesOf = (
   let returnedMs = Number.POSITIVE_INFINITY;
   for (const { history, target } of checks) {
     const { fall, intervalMs } = scheduleOf(target.spec, defaults);
-    const respondedAt = history.findLastIndex(isResponse);
-    const unanswered = history.length - 1 - respondedAt;
-    respondedMs = Math.max(respondedMs, history[respondedAt]?.atMs ?? respondedMs);
-    if (unanswered >= fall) {
-      unreachableMs = Math.max(unreachableMs, history[respondedAt + 1]?.atMs ?? unreachableMs);
+    const lastResponseIndex = history.findLastIndex(isResponse);
+    const silentPolls = history.length - 1 - lastResponseIndex;
+    respondedMs = Math.max(respondedMs, history[lastResponseIndex]?.atMs ?? respondedMs);
+    if (silentPolls >= fall) {
+      unreachableMs = Math.max(unreachableMs, history[lastResponseIndex + 1]?.atMs ?? unreachableMs);
       polledMs = Math.min(polledMs, history.at(-1)?.atMs ?? polledMs);
     } else if (intervalMs <= defaults.intervalMs) isSilent = false;
-    if (unanswered < fall && respondedAt >= 0)
-      returnedMs = Math.min(returnedMs, returnedAtMs(history, respondedAt));
+    if (silentPolls < fall && lastResponseIndex >= 0)
+      returnedMs = Math.min(returnedMs, returnedAtMs(history, lastResponseIndex));
   }
   // A node that is silent now still proves that the network worked until its last response.
-  const found = {
+  const responses = {
     isSilent,
     respondedMs,
     returnedMs: isSilent ? Number.NEGATIVE_INFINITY : returnedMs,
     polledMs,
   };
-  return unreachableMs === Number.NEGATIVE_INFINITY ? found : { ...found, unreachableMs };
+  return unreachableMs === Number.NEGATIVE_INFINITY ? responses : { ...responses, unreachableMs };
 };
 
 /**
@@ -167,12 +169,12 @@ export const responsesOf = (
  */
 export const isUndecided = (
   { isSilent, unreachableMs, respondedMs, returnedMs, polledMs }: Responses,
-  others: () => Iterable<Responses>,
+  otherNodes: () => Iterable<Responses>,
 ): boolean => {
   if (unreachableMs === undefined) return false;
   if (!isSilent) return respondedMs <= unreachableMs || polledMs <= returnedMs;
   let areAllSilent = true;
-  for (const other of others()) {
+  for (const other of otherNodes()) {
     if (other.respondedMs > unreachableMs && polledMs > other.returnedMs) return false;
     areAllSilent &&= other.isSilent;
   }

@@ -6,6 +6,7 @@
 
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, ClusterHealth, ReplicaState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { note } from '../../model/reason.ts';
 import type { Service } from '../../model/topology.ts';
 import type { JudgedInstance } from './judge-instance.ts';
@@ -13,7 +14,9 @@ import { hasFieldOf } from './quorum.ts';
 
 /** With this lag or more, a replica no longer counts as `current`, ms. */
 const CURRENT_MS = 3000;
-/** A replica with this lag is `behind`, ms. After a failover, Patroni's replicas may need 15 s to follow the new leader. */
+/**
+ * A replica with this lag is `behind`, ms. After a failover, Patroni's replicas may need 15 s to follow the new leader.
+ */
 const BEHIND_MS = 20_000;
 
 /** A member's newest answer. `replicas` is the number of replicas connected to it; undefined if it is not reported. */
@@ -24,12 +27,12 @@ const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress |
     const { target, last } = facts.checks.get(id) ?? {};
     if (target === undefined || last?.ok !== true) return [];
     const values = valuesOf(last.answer) ?? {};
-    const numbers = (role: string): readonly number[] =>
+    const valuesWithRole = (role: string): readonly number[] =>
       fieldsOf(target.spec).flatMap((field) =>
         field.role === role ? Number(values[field.name] ?? Number.NaN) : [],
       );
-    const positions = numbers('position').filter(Number.isFinite);
-    const replicas = numbers('replicas').map((count) => count || 0)[0];
+    const positions = valuesWithRole('position').filter(Number.isFinite);
+    const replicas = valuesWithRole('replicas').map((count) => count || 0)[0];
     return positions.length === 0 ? [] : { position: Math.max(...positions), atMs: last.atMs, replicas };
   })[0];
 
@@ -37,35 +40,36 @@ const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress |
 export const isLagUndecided = (replica: ReplicaState | undefined): boolean =>
   replica?.standing === 'new' && replica.owes !== undefined;
 
-/** The standing of a replica without evidence: `new` until it was judged once, and `unproved` afterwards. */
-const unproved = (before: ReplicaState | undefined): ReplicaState['standing'] =>
-  before === undefined || before.standing === 'new' ? 'new' : 'unproved';
+/** The status of a replica without evidence: `new` until it was evaluated once, and `unproved` afterwards. */
+const statusWithoutEvidence = (previousState: ReplicaState | undefined): ReplicaState['standing'] =>
+  previousState === undefined || previousState.standing === 'new' ? 'new' : 'unproved';
 
 /**
- * Judges one replica. `before.owes` is the leader's position that the replica had yet to reach at the previous
- * judgement, with the replica's own position at that time in `from`. `areAllConnected` is false if the leader reports
- * fewer connected replicas than there are followers. `isRepeated`: the previous judgement saw the same answer.
+ * Evaluates one replica. `owes` is the leader's position that the replica had yet to reach at the previous
+ * evaluation, with the replica's own position at that time in `from`. `areAllConnected` is false if the leader reports
+ * fewer connected replicas than there are followers. `isRepeated`: the previous evaluation saw the same answer.
  */
-const judgeReplica = (
+const evaluateReplica = (
   replica: Progress & { readonly isRepeated: boolean },
   leader: Progress,
   areAllConnected: boolean,
-  before: ReplicaState | undefined,
+  previousState: ReplicaState | undefined,
 ): ReplicaState => {
-  const ifOnTime = areAllConnected ? 'current' : unproved(before);
+  const statusIfOnTime = areAllConnected ? 'current' : statusWithoutEvidence(previousState);
   // While nothing is written, a disconnected replica has the leader's position, too.
   const hasReached = ({ position }: Pick<Progress, 'position'>): boolean =>
     leader.replicas !== 0 && replica.position >= position;
-  if (hasReached(leader)) return { standing: ifOnTime };
-  const { standing = 'new', owes } = before ?? {};
+  if (hasReached(leader)) return { standing: statusIfOnTime };
+  const { standing = 'new', owes } = previousState ?? {};
   const nextGoal = { position: leader.position, atMs: leader.atMs, from: replica.position };
-  if (owes === undefined) return { standing: standing === 'current' ? ifOnTime : standing, owes: nextGoal };
+  if (owes === undefined)
+    return { standing: standing === 'current' ? statusIfOnTime : standing, owes: nextGoal };
   const lagMs = replica.atMs - owes.atMs;
   if (hasReached(owes)) {
     // A replica with a constant lag reaches every position eventually, which must not make it current.
     const isLate =
       standing === 'behind' ? lagMs >= BEHIND_MS : standing !== 'current' && lagMs >= 2 * CURRENT_MS;
-    return { standing: isLate ? standing : ifOnTime, owes: nextGoal };
+    return { standing: isLate ? standing : statusIfOnTime, owes: nextGoal };
   }
   // A command that polls briefly cannot wait for BEHIND_MS. It relies on two signs instead: the replica's position does
   // not move, and the leader lacks a connection. A replica with all data may have connected since the leader's poll.
@@ -73,7 +77,56 @@ const judgeReplica = (
   const hasNotMoved = !replica.isRepeated && lagMs > 0 && replica.position === owes.from;
   const isStalled = standing === 'new' && seemsDisconnected && hasNotMoved;
   if (standing === 'behind' || lagMs >= BEHIND_MS || isStalled) return { standing: 'behind', owes };
-  return { standing: standing === 'current' && lagMs < CURRENT_MS ? ifOnTime : unproved(before), owes };
+  return {
+    standing:
+      standing === 'current' && lagMs < CURRENT_MS ? statusIfOnTime : statusWithoutEvidence(previousState),
+    owes,
+  };
+};
+
+/** What each replica of a service is compared with. */
+type ReplicationGroup = {
+  readonly leader: JudgedInstance | undefined;
+  /** Undefined unless exactly one member leads, and reports its position. */
+  readonly leaderProgress: Progress | undefined;
+  readonly areAllConnected: boolean;
+  /** The former leader, if the present one lacked some of its writes. */
+  readonly divergedNode: NodeName | undefined;
+};
+
+const replicaStateOf = (
+  member: JudgedInstance,
+  { leader, leaderProgress, areAllConnected, divergedNode }: ReplicationGroup,
+  facts: ClusterFacts,
+  previous: ClusterHealth | undefined,
+): ReplicaState => {
+  const previousState = previous?.instances.get(member.id)?.replica;
+  const progress = member.raft === 'follower' ? progressOf(member, facts) : undefined;
+  const isComparable = progress !== undefined && leaderProgress !== undefined;
+  const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
+  const lag = isComparable
+    ? evaluateReplica({ ...progress, isRepeated }, leaderProgress, areAllConnected, previousState)
+    : { standing: statusWithoutEvidence(previousState) };
+  const missesWrites = lag.standing === 'behind' || member.verdict === 'down' || member.unreachable;
+  const hasCaughtUp =
+    lag.standing === 'current' || (isComparable && progress.position >= leaderProgress.position);
+  const stillMissed = hasCaughtUp ? undefined : previousState?.missed;
+  const missed = leaderProgress && missesWrites ? leader?.node : stillMissed;
+  const followsLeader = progress !== undefined && leader !== undefined;
+  const hasDiverged = (member.node === divergedNode || previousState?.hasDiverged) && !followsLeader;
+  return { ...lag, ...(missed && { missed }), ...(hasDiverged && { hasDiverged }) };
+};
+
+const withReplicaState = (
+  member: JudgedInstance,
+  replica: ReplicaState,
+  leader: JudgedInstance | undefined,
+): JudgedInstance => {
+  if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
+  const { raft: _, ...withoutRole } = member;
+  if (member.verdict !== 'ok') return { ...withoutRole, replica };
+  const reason = note(`replica lacks writes of ${leader.node}`, { label: 'behind' });
+  return { ...withoutRole, replica, verdict: 'degraded', word: 'behind', reason };
 };
 
 /**
@@ -93,25 +146,9 @@ export const withReplicaStates = (
   const followers = members.filter(({ raft }) => raft === 'follower');
   const areAllConnected = (leaderProgress?.replicas ?? Infinity) >= followers.length;
   const divergedNode = leader && previous?.instances.get(leader.id)?.replica?.missed;
+  const group = { leader, leaderProgress, areAllConnected, divergedNode };
   return members.map((member): JudgedInstance => {
-    const before = previous?.instances.get(member.id)?.replica;
     if (member === leader) return { ...member, replica: { standing: 'unproved' } };
-    const progress = member.raft === 'follower' ? progressOf(member, facts) : undefined;
-    const isComparable = progress !== undefined && leaderProgress !== undefined;
-    const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
-    const lag = isComparable
-      ? judgeReplica({ ...progress, isRepeated }, leaderProgress, areAllConnected, before)
-      : { standing: unproved(before) };
-    const missesWrites = lag.standing === 'behind' || member.verdict === 'down' || member.unreachable;
-    const hasCaughtUp =
-      lag.standing === 'current' || (isComparable && progress.position >= leaderProgress.position);
-    const missed = leaderProgress && missesWrites ? leader?.node : hasCaughtUp ? undefined : before?.missed;
-    const hasDiverged = (member.node === divergedNode || before?.hasDiverged) && !(progress && leader);
-    const replica = { ...lag, ...(missed && { missed }), ...(hasDiverged && { hasDiverged }) };
-    if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
-    const { raft: _, ...withoutRole } = member;
-    if (member.verdict !== 'ok') return { ...withoutRole, replica };
-    const reason = note(`replica lacks writes of ${leader.node}`, { label: 'behind' });
-    return { ...withoutRole, replica, verdict: 'degraded', word: 'behind', reason };
+    return withReplicaState(member, replicaStateOf(member, group, facts, previous), leader);
   });
 };

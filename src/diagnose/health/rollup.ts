@@ -38,8 +38,8 @@ export const SEVERITY: readonly Verdict[] = [
 
 /** The worst verdict; `unknown` when there are none. */
 export const worst = (verdicts: Iterable<Verdict>): Verdict => {
-  const found = new Set(verdicts);
-  return SEVERITY.find((verdict) => found.has(verdict)) ?? 'unknown';
+  const present = new Set(verdicts);
+  return SEVERITY.find((verdict) => present.has(verdict)) ?? 'unknown';
 };
 
 export const isWorse = (a: Verdict, b: Verdict): boolean => SEVERITY.indexOf(a) < SEVERITY.indexOf(b);
@@ -71,7 +71,7 @@ const agreedReason = (members: readonly Member[], otherwise: Reason): Reason => 
     : otherwise;
 };
 
-const countOf = (count: number, total: number, state: string): Reason =>
+const countReason = (count: number, total: number, state: string): Reason =>
   note(`${count} of ${total} ${state}`);
 
 /** Leaves out the details that the rows of the instances show, so that "1 check fails" or "not joined" remains. */
@@ -113,7 +113,7 @@ const partlyBlocked = (members: readonly Member[], count: number, total: number)
 
 const unknownService = (members: readonly Member[], unknown: readonly Member[]): ServiceVerdict => {
   if (unknown.length < members.length) {
-    return { verdict: 'unknown', reason: countOf(unknown.length, members.length, 'unknown') };
+    return { verdict: 'unknown', reason: countReason(unknown.length, members.length, 'unknown') };
   }
   if (members.every(({ reason }) => reason?.kind === 'this-end')) {
     return { verdict: 'unknown', reason: agreedReason(members, { kind: 'unseen' }) };
@@ -121,6 +121,28 @@ const unknownService = (members: readonly Member[], unknown: readonly Member[]):
   const isStale = members.every((member) => member.stale);
   const reason: Reason = isStale ? agreedReason(members, note('stale')) : { kind: 'unseen' };
   return { verdict: 'unknown', reason: members.length === 1 ? (members[0]?.reason ?? reason) : reason };
+};
+
+/** The verdict of a service of which no member serves; else undefined. `isAwaited`: the member's node is booting. */
+const outageVerdict = (
+  members: readonly Member[],
+  isAwaited: (member: Member) => boolean,
+): ServiceVerdict | undefined => {
+  const total = members.length;
+  const down = withVerdict(members, 'down');
+  const blocked = withVerdict(members, 'blocked');
+  const onUnreachableNodes = withVerdict(members, 'unknown').filter((member) => member.unreachable);
+  if (down.length + blocked.length + onUnreachableNodes.length === total) {
+    if (down.length > 0) return { verdict: 'down', reason: agreedReason(down, countReason(0, total, 'up')) };
+    if (blocked.length > 0) return blockedService(members);
+    if (!members.some(isAwaited)) return { verdict: 'down', reason: note('unreachable') };
+  }
+  if (isPrimaryLost(members)) return { verdict: 'down', reason: note('no primary') };
+  const refusing = withVerdict(members, 'degraded').filter(isRefusing);
+  if (refusing.length > 0 && isNoneServing(members)) {
+    return { verdict: 'down', reason: agreedReason([...down, ...refusing], countReason(0, total, 'up')) };
+  }
+  return undefined;
 };
 
 /** Combines the instances without regard to votes: each counts the same. */
@@ -133,42 +155,37 @@ const combineInstances = (members: readonly Member[], hasGrace: boolean): Servic
   const degraded = withVerdict(members, 'degraded');
   const unknown = withVerdict(members, 'unknown');
   const onUnreachableNodes = unknown.filter((member) => member.unreachable);
-  const ready = withVerdict(members, 'ok').length;
-  const up = ready + degraded.length;
+  const readyCount = withVerdict(members, 'ok').length;
+  const upCount = readyCount + degraded.length;
   const isAwaited = (member: Member): boolean => hasGrace && isBooting(member);
 
-  if (down.length + blocked.length + onUnreachableNodes.length === total) {
-    if (down.length > 0) return { verdict: 'down', reason: agreedReason(down, countOf(0, total, 'up')) };
-    if (blocked.length > 0) return blockedService(members);
-    if (!members.some(isAwaited)) return { verdict: 'down', reason: note('unreachable') };
-  }
-  if (isPrimaryLost(members)) return { verdict: 'down', reason: note('no primary') };
-  const refusing = degraded.filter(isRefusing);
-  if (refusing.length > 0 && isNoneServing(members)) {
-    return { verdict: 'down', reason: agreedReason([...down, ...refusing], countOf(0, total, 'up')) };
-  }
+  const outage = outageVerdict(members, isAwaited);
+  if (outage !== undefined) return outage;
   if (down.length > 0) {
-    const reason = up > 0 ? countOf(up, total, 'up') : countOf(down.length, total, 'down');
+    const reason = upCount > 0 ? countReason(upCount, total, 'up') : countReason(down.length, total, 'down');
     return { verdict: 'degraded', reason };
   }
   if (degraded.length > 0) {
-    const reason = agreedReason(degraded, countOf(degraded.length, total, 'degraded'));
+    const reason = agreedReason(degraded, countReason(degraded.length, total, 'degraded'));
     return { verdict: 'degraded', reason: withoutDetail(reason) };
   }
   const [late] = withVerdict(members, 'late');
   if (late !== undefined) {
-    return { verdict: 'late', reason: total === 1 ? late.reason : countOf(ready, total, 'ready') };
+    return { verdict: 'late', reason: total === 1 ? late.reason : countReason(readyCount, total, 'ready') };
   }
-  if (isPartlyBlocked(members)) return partlyBlocked(members, ready, total);
+  if (isPartlyBlocked(members)) return partlyBlocked(members, readyCount, total);
   if (blocked.length > 0) return blockedService(members);
   const starting = members.find((member) => member.verdict === 'starting' || isAwaited(member));
   if (starting !== undefined) {
-    return { verdict: 'starting', reason: total === 1 ? starting.reason : countOf(ready, total, 'ready') };
+    return {
+      verdict: 'starting',
+      reason: total === 1 ? starting.reason : countReason(readyCount, total, 'ready'),
+    };
   }
   // An instance without data may be in any state; an unreachable node is a known problem.
   if (unknown.length > onUnreachableNodes.length) return unknownService(members, unknown);
   const nodes = onUnreachableNodes.map(({ node }) => node);
-  const short = `${ready} of ${total} up`;
+  const short = `${readyCount} of ${total} up`;
   return { verdict: 'degraded', reason: note(`${short}, ${listNodes(nodes)} unreachable`, { short }) };
 };
 
@@ -184,26 +201,55 @@ const withQuorumFaults = (combined: ServiceVerdict, { faults: [fault] }: QuorumS
   };
 };
 
+const tallyText = ({ votes, expected }: QuorumState): string => `${votes} of ${expected} votes`;
+
+const lostQuorumVerdict = (members: readonly Member[], quorum: QuorumState): ServiceVerdict => {
+  const { votes, expected, needed } = quorum;
+  // An unknown member is ignored until it has been polled again, or the verdict would flicker.
+  const failing = members.filter(
+    ({ verdict, unreachable }) => verdict !== 'ok' && verdict !== 'unknown' && !unreachable,
+  );
+  if (failing.length > 0 && failing.every((member) => member.verdict === 'blocked')) {
+    return blockedService(members);
+  }
+  if (votes < needed) return { verdict: 'down', reason: { kind: 'no-quorum', votes, expected } };
+  const text = votes < expected ? `no leader, ${tallyText(quorum)}` : 'no leader';
+  return { verdict: 'down', reason: { kind: 'no-leader', text } };
+};
+
+/** Makes the count of votes the reason of a service whose quorum holds, unless its reason explains more. */
+const withVoteCount = (combined: ServiceVerdict, quorum: QuorumState): ServiceVerdict => {
+  const { votes, expected, leader } = quorum;
+  // A failed first-boot step is a better explanation than the missing vote that results from it.
+  const hasBetterReason = combined.reason?.kind === 'unmet-step' || combined.verdict === 'blocked';
+  const showsVotes = combined.verdict === 'ok' || (votes < expected && !hasBetterReason);
+  if (!showsVotes) return combined;
+  const tally = tallyText(quorum);
+  return { ...combined, reason: note(leader ? `${tally}, leader ${leader}` : tally, { short: tally }) };
+};
+
+const heldQuorumVerdict = (
+  members: readonly Member[],
+  quorum: QuorumState,
+  combined: ServiceVerdict,
+): ServiceVerdict => {
+  const withVotes = isPartlyBlocked(members)
+    ? partlyBlocked(members, quorum.votes, quorum.expected)
+    : withVoteCount(combined, quorum);
+  // A member on an unreachable node is a known missing vote.
+  const isVoteUnreachable = withVotes.verdict === 'unknown' && members.some((member) => member.unreachable);
+  return withQuorumFaults(isVoteUnreachable ? { ...withVotes, verdict: 'degraded' } : withVotes, quorum);
+};
+
 const withQuorum = (
   members: readonly Member[],
   quorum: QuorumState,
   combined: ServiceVerdict,
 ): ServiceVerdict => {
-  const { votes, expected, needed, leader } = quorum;
-  const tally = `${votes} of ${expected} votes`;
+  const tally = tallyText(quorum);
   switch (quorum.standing) {
-    case 'lost': {
-      // An unknown member is ignored until it has been polled again, or the verdict would flicker.
-      const failing = members.filter(
-        ({ verdict, unreachable }) => verdict !== 'ok' && verdict !== 'unknown' && !unreachable,
-      );
-      if (failing.length > 0 && failing.every((member) => member.verdict === 'blocked')) {
-        return blockedService(members);
-      }
-      if (votes < needed) return { verdict: 'down', reason: { kind: 'no-quorum', votes, expected } };
-      const text = votes < expected ? `no leader, ${tally}` : 'no leader';
-      return { verdict: 'down', reason: { kind: 'no-leader', text } };
-    }
+    case 'lost':
+      return lostQuorumVerdict(members, quorum);
     case 'forming':
       // A quorum that never formed does no work, whichever members are up: what blocks some of them blocks the whole
       // service.
@@ -216,22 +262,14 @@ const withQuorum = (
       return combined.verdict === 'starting' && quorum.everHeld !== true
         ? { ...combined, reason: note(`${tally}, no quorum yet`) }
         : combined;
-    case 'held': {
-      // A failed first-boot step is a better explanation than the missing vote that results from it.
-      const lacksVotes = votes < expected && combined.reason?.kind !== 'unmet-step';
-      const counted = isPartlyBlocked(members)
-        ? partlyBlocked(members, votes, expected)
-        : combined.verdict === 'ok' || (lacksVotes && combined.verdict !== 'blocked')
-          ? { ...combined, reason: note(leader ? `${tally}, leader ${leader}` : tally, { short: tally }) }
-          : combined;
-      // A member on an unreachable node is a known missing vote.
-      const isVoteUnreachable = counted.verdict === 'unknown' && members.some((member) => member.unreachable);
-      return withQuorumFaults(isVoteUnreachable ? { ...counted, verdict: 'degraded' } : counted, quorum);
-    }
+    case 'held':
+      return heldQuorumVerdict(members, quorum, combined);
   }
 };
 
-/** Judges a service from its members. With `hasGrace`, a member on a booting node counts as starting, not as lost. */
+/**
+ * Evaluates a service from its members. With `hasGrace`, a member on a booting node counts as starting, not as lost.
+ */
 export const judgeService = (
   members: readonly Member[],
   quorum: QuorumState | undefined,
@@ -249,7 +287,7 @@ export const judgeService = (
 export const isFunctionLost = (members: readonly Instance[], quorum: QuorumState | undefined): boolean =>
   quorum?.standing === 'lost' || (members.length > 0 && isNoneServing(members));
 
-/** `isFunctionLost` for a service of a judged cluster. */
+/** `isFunctionLost` for a service of an evaluated cluster. */
 export const servesNobody = (cluster: ClusterHealth, { name, quorum }: ServiceState): boolean =>
   isFunctionLost(
     membersOf(cluster, name).map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) })),

@@ -1,6 +1,7 @@
 /**
- * Says how much of its work an instance is known to do. Both answers need evidence, so an instance without data, or one
- * that fails a part of its requests, neither can take over nor is known to do no work. Pure.
+ * Decides how much of its work an instance (one service on one node) is known to do, for the safety rules of actions.
+ * Both predicates need evidence, so both are false for an instance without data, or one that fails only a part of its
+ * requests. Pure.
  */
 
 import type { InstanceState } from '../../model/cluster.ts';

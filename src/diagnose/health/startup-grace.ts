@@ -28,14 +28,14 @@ const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): r
 const mayEndWithStart = ({ last }: FailingCheck): boolean =>
   last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
 
-const answering = (failing: readonly FailingCheck[]): readonly JudgedCheck[] =>
+const respondingChecks = (failing: readonly FailingCheck[]): readonly JudgedCheck[] =>
   failing.filter((check) => check.status === 'answering');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
-const startingWithAnswer = (answered: readonly JudgedCheck[], total: number): InstanceVerdict => ({
-  reason: joinChecks(answered, total),
+const startingWithResponse = (responding: readonly JudgedCheck[], total: number): InstanceVerdict => ({
+  reason: joinChecks(responding, total),
   verdict: 'starting',
-  mayBeSymptom: answered.every((check) => check.mayBeSymptom),
+  mayBeSymptom: responding.every((check) => check.mayBeSymptom),
   hasTimeToStart: true,
 });
 
@@ -62,8 +62,8 @@ const wasHealthyInThisRun = ({ before }: InstanceInput, unit: UnitFacts): boolea
 /** systemd's default for `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;
 
-/** Judges an active unit whose failed polls date from before it became active, or from its first moments. */
-const judgeJustActivated = (
+/** Evaluates an active unit whose failed polls date from before it became active, or from its first moments. */
+const evaluateJustActivated = (
   input: InstanceInput,
   unit: UnitFacts,
   failing: readonly FailingCheck[],
@@ -76,7 +76,12 @@ const judgeJustActivated = (
   if (phases.includes('after')) {
     // During a boot all units start at once, so a port that is still closed means `late` and not `down`.
     const isDuringBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
-    if (!isDuringBoot || unit.inactiveEnterMs || elapsedMs > LATE_MAX_MS || answering(failing).length > 0)
+    if (
+      !isDuringBoot ||
+      unit.inactiveEnterMs ||
+      elapsedMs > LATE_MAX_MS ||
+      respondingChecks(failing).length > 0
+    )
       return undefined;
     // Before the node's clock is known, every poll counts as `after`.
     const verdict = isLateStart(service, unit, elapsedMs) ? 'late' : 'starting';
@@ -84,8 +89,8 @@ const judgeJustActivated = (
   }
   const duringGrace = failing.filter((_, index) => phases[index] === 'grace');
   if (duringGrace.length === 0) return plainVerdict('starting', note('just came up', { label: 'starting' }));
-  const answered = answering(duringGrace);
-  if (answered.length > 0) return startingWithAnswer(answered, total);
+  const responding = respondingChecks(duringGrace);
+  if (responding.length > 0) return startingWithResponse(responding, total);
   // Until its port opens, failing checks are normal.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
   const because = isExpected ? undefined : joinChecks(duringGrace, total);
@@ -105,14 +110,14 @@ export const judgeIfStarting = (
   const failing = failingChecks(input, results);
   if (input.snapshot === undefined || failing.length === 0 || !failing.every(mayEndWithStart))
     return undefined;
-  if (isUp(unit)) return judgeJustActivated(input, unit, failing, results.length);
+  if (isUp(unit)) return evaluateJustActivated(input, unit, failing, results.length);
 
-  const start = judgeUnit(input.service, unit, input.snapshot, input.nowMs);
-  if (start === undefined || start.verdict === 'down') return undefined;
-  const answered = answering(failing);
-  return start.verdict === 'starting' && answered.length > 0
-    ? startingWithAnswer(answered, results.length)
-    : start;
+  const unitVerdict = judgeUnit(input.service, unit, input.snapshot, input.nowMs);
+  if (unitVerdict === undefined || unitVerdict.verdict === 'down') return undefined;
+  const responding = respondingChecks(failing);
+  return unitVerdict.verdict === 'starting' && responding.length > 0
+    ? startingWithResponse(responding, results.length)
+    : unitVerdict;
 };
 
 /** The unit's `activeEnterMs`, once every check has passed in this run of the unit; undefined until then. */
@@ -126,8 +131,8 @@ export const provenStart = (
   if (wasHealthyInThisRun(input, unit)) return activeEnterMs;
   const isNewEnough = (passedMs: number | undefined): boolean =>
     passedMs !== undefined && (nodeTimeAt(input.clock, passedMs) ?? 0) >= activeEnterMs;
-  const passes = input.checkIds.map((id) => input.checks.get(id)?.lastOk?.atMs);
-  return isHealthy && passes.every(isNewEnough) ? activeEnterMs : undefined;
+  const passTimesMs = input.checkIds.map((id) => input.checks.get(id)?.lastOk?.atMs);
+  return isHealthy && passTimesMs.every(isNewEnough) ? activeEnterMs : undefined;
 };
 
 /**
@@ -141,7 +146,7 @@ export const awaitingFirstPoll = (
   const failing = failingChecks(input, results).filter((check) => check.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || failing.length === 0 || !failing.every(mayEndWithStart))
     return undefined;
-  if (answering(failing).length > 0) return undefined;
+  if (respondingChecks(failing).length > 0) return undefined;
   const because = joinChecks(failing, results.length);
   return plainVerdict('unknown', { kind: 'systemd-not-asked', because });
 };

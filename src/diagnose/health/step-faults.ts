@@ -13,23 +13,25 @@ import type { InstanceInput, InstanceVerdict } from './judge-input.ts';
 
 const withUnmetStep = (
   { service, nodeContext }: InstanceInput,
-  judged: InstanceVerdict,
+  baseVerdict: InstanceVerdict,
   step: StepState,
 ): InstanceVerdict => {
-  const holder = nodeContext.steps.find((other) => other.unit === step.by);
+  const blockingStepState = nodeContext.steps.find((other) => other.unit === step.by);
   const because: Reason =
     step.state === 'held'
-      ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: holder?.name ?? step.by }) }
+      ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: blockingStepState?.name ?? step.by }) }
       : step.reason;
-  const lacks = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
+  const missingWork = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
   return {
-    ...judged,
-    reason: { kind: 'unmet-step', lacks, step: { name: step.name, because } },
+    ...baseVerdict,
+    reason: { kind: 'unmet-step', lacks: missingWork, step: { name: step.name, because } },
     unmet: step.unit,
   };
 };
 
-/** The unit has not worked in this boot. One that somebody stopped later is not explained by an old failure of a step. */
+/**
+ * The unit has not worked in this boot. One that somebody stopped later is not explained by an old failure of a step.
+ */
 const hasNeverWorked = (unit: UnitFacts): boolean =>
   (isIdle(unit) && unit.activeEnterMs === undefined) || hasFailedToStart(unit);
 
@@ -50,20 +52,20 @@ const mayHaveClosedPorts = (input: InstanceInput, step: StepState, { type }: Uni
 /** The checks of a running unit fail, which they do until its step has finished. */
 const withUnfinishedStep = (
   input: InstanceInput,
-  judged: InstanceVerdict,
+  baseVerdict: InstanceVerdict,
   unit: UnitFacts,
 ): InstanceVerdict => {
   const { steps, joining } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
   const mayExplain =
-    judged.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(input, step, unit));
-  if (step !== undefined) return mayExplain ? withUnmetStep(input, judged, step) : judged;
-  if (!joining.includes(name) || isLooping(unit)) return judged;
+    baseVerdict.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(input, step, unit));
+  if (step !== undefined) return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;
+  if (!joining.includes(name) || isLooping(unit)) return baseVerdict;
   return {
-    ...judged,
+    ...baseVerdict,
     verdict: 'starting',
-    reason: { kind: 'starting', because: judged.reason },
+    reason: { kind: 'starting', because: baseVerdict.reason },
     hasTimeToStart: true,
   };
 };
@@ -74,12 +76,12 @@ const withUnfinishedStep = (
  */
 export const withStepFault = (
   input: InstanceInput,
-  judged: InstanceVerdict,
+  baseVerdict: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
-  const isFailing = judged.verdict === 'degraded' || judged.verdict === 'down';
-  if (!isFailing || !judged.mayBeSymptom || unit === undefined) return judged;
-  if (isUp(unit) && !hasFailedToStart(unit)) return withUnfinishedStep(input, judged, unit);
+  const isFailing = baseVerdict.verdict === 'degraded' || baseVerdict.verdict === 'down';
+  if (!isFailing || !baseVerdict.mayBeSymptom || unit === undefined) return baseVerdict;
+  if (isUp(unit) && !hasFailedToStart(unit)) return withUnfinishedStep(input, baseVerdict, unit);
   const step = hasNeverWorked(unit) ? blockingStep(input.nodeContext.steps, input.service) : undefined;
-  return step === undefined ? judged : withUnmetStep(input, judged, step);
+  return step === undefined ? baseVerdict : withUnmetStep(input, baseVerdict, step);
 };

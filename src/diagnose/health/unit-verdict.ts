@@ -1,5 +1,5 @@
 /**
- * Judges an instance (one service on one node) by the state of its systemd unit, for when its health checks get no
+ * Evaluates an instance (one service on one node) by the state of its systemd unit, for when its health checks get no
  * answer or it has none. The reason says whether the unit has failed, is restarting, starting or stopped, and why. A
  * snapshot is the state of a node's units at one poll. An idle unit is inactive and has no job. Pure.
  */
@@ -48,23 +48,23 @@ export type InactiveReason =
   | { readonly kind: 'never' };
 
 /** Two units that began to stop within this time of each other were stopped together. */
-const TOGETHER_MS = 2000;
+const JOINT_STOP_MS = 2000;
 
 /** When the unit's current run began; 0 when systemd did not report it. */
-const presentStart = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;
+const currentRunStartMs = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;
 
 /** Both units began to stop at nearly the same time. */
 export const wentTogether = (unit: UnitFacts, required: UnitFacts): boolean =>
   unit.activeExitMs !== undefined &&
   required.activeExitMs !== undefined &&
-  Math.abs(unit.activeExitMs - required.activeExitMs) <= TOGETHER_MS;
+  Math.abs(unit.activeExitMs - required.activeExitMs) <= JOINT_STOP_MS;
 
 /** The unit went down because of `required`, although that is up again. */
 const wasStoppedBy = (unit: UnitFacts, required: UnitFacts): boolean => {
   const downMs = unit.inactiveEnterMs ?? 0;
   // Never up in this boot: systemd dropped its start job if the required unit failed at first.
   if (downMs === 0) return (required.inactiveEnterMs ?? 0) > 0 || (required.restarts ?? 0) > 0;
-  return presentStart(required) > downMs || wentTogether(unit, required);
+  return currentRunStartMs(required) > downMs || wentTogether(unit, required);
 };
 
 /** Explains an idle unit. `requires`: its Requires=; units that the node does not know are ignored. */
@@ -79,13 +79,13 @@ export const inactiveReasonOf = (
   const [latest] = required
     // A finished step stops nothing, but systemd has dropped the unit's start if the step failed at first.
     .filter((other) => (!isStartDone(other) || !unit.inactiveEnterMs) && wasStoppedBy(unit, other))
-    .toSorted((a, b) => presentStart(b) - presentStart(a));
+    .toSorted((a, b) => currentRunStartMs(b) - currentRunStartMs(a));
   if (latest !== undefined) return { kind: 'left-behind', after: latest.unit };
   return (unit.inactiveEnterMs ?? 0) === 0 ? { kind: 'never' } : { kind: 'stopped' };
 };
 
 /** Names the first unit in the service's After= that is not up yet. */
-const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
+const waitingReason = (service: Service, snapshot: NodeUnits): Waiting => {
   const unit = service.after.find((name) => {
     const other = unitIn(snapshot, name);
     return other !== undefined && isReported(other) && !isUp(other);
@@ -94,18 +94,24 @@ const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
 };
 
 /** A `down` verdict that a failing dependency may explain. */
-const down = (reason: Reason): InstanceVerdict => ({ ...plainVerdict('down', reason), mayBeSymptom: true });
+const downVerdict = (reason: Reason): InstanceVerdict => ({
+  ...plainVerdict('down', reason),
+  mayBeSymptom: true,
+});
 
 /** Rounds down to the precision that is displayed, so that equal texts come from equal reasons. */
 const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
+const startProgressOf = (
+  { startMs }: Service,
+  elapsedMs: number | undefined,
+): { readonly start?: StartProgress } =>
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };
 
 /** The reason for a start that has taken `elapsedMs` so far, which is undefined if it is not known. */
 export const startingFor = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
   kind: 'starting',
-  ...startOf(service, elapsedMs),
+  ...startProgressOf(service, elapsedMs),
 });
 
 /** A start takes too long after twice its expected time, or after `TimeoutStartSec=`. */
@@ -113,7 +119,11 @@ export const isLateStart = (service: Service, unit: UnitFacts, elapsedMs: number
   elapsedMs > 2 * service.startMs ||
   elapsedMs > (unit.timeoutStartMs ?? service.timeoutStartMs ?? Number.POSITIVE_INFINITY);
 
-const judgeStarting = (service: Service, unit: UnitFacts, elapsedMs: number | undefined): InstanceVerdict => {
+const evaluateStarting = (
+  service: Service,
+  unit: UnitFacts,
+  elapsedMs: number | undefined,
+): InstanceVerdict => {
   const reason = startingFor(service, elapsedMs);
   const isLate = elapsedMs !== undefined && isLateStart(service, unit, elapsedMs);
   return { verdict: isLate ? 'late' : 'starting', reason, hasTimeToStart: false, mayBeSymptom: isLate };
@@ -122,8 +132,8 @@ const judgeStarting = (service: Service, unit: UnitFacts, elapsedMs: number | un
 /** Time until systemd's next attempt, ms, in whole seconds; undefined when unknown. */
 const nextTryMs = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): number | undefined => {
   const waitedMs = elapsedOnNode(snapshot, unit.stateChangeMs, nowMs);
-  const leftMs = waitedMs === undefined ? 0 : (unit.nextRestartMs ?? unit.restartMs ?? 0) - waitedMs;
-  return leftMs > 0 ? Math.ceil(leftMs / 1000) * 1000 : undefined;
+  const remainingMs = waitedMs === undefined ? 0 : (unit.nextRestartMs ?? unit.restartMs ?? 0) - waitedMs;
+  return remainingMs > 0 ? Math.ceil(remainingMs / 1000) * 1000 : undefined;
 };
 
 /** Why a unit is failing: "exit 3, 5 restarts, next try in 7 s". */
@@ -159,7 +169,7 @@ const isOverrun = (
   return elapsedMs > Math.max(MIN_OVERRUN_MS, Math.min(...periodsMs));
 };
 
-const judgeActivating = (
+const evaluateActivating = (
   service: Service,
   unit: UnitFacts,
   snapshot: NodeUnits,
@@ -169,14 +179,16 @@ const judgeActivating = (
   if (isRecurring(unit) && !isInRestartDelay(unit)) {
     // The job may hang, or may really need that long, so it is only degraded.
     if (isOverrun(unit, snapshot, nowMs)) return plainVerdict('degraded', { kind: 'overrun' });
-    return unit.failedRun && down({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 });
+    return (
+      unit.failedRun && downVerdict({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 })
+    );
   }
   const failure = failureOf(unit, snapshot, nowMs);
-  if (isInRestartDelay(unit)) return down(failure);
+  if (isInRestartDelay(unit)) return downVerdict(failure);
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   return isRetrying(unit)
-    ? down({ ...failure, ...startOf(service, elapsedMs) })
-    : judgeStarting(service, unit, elapsedMs);
+    ? downVerdict({ ...failure, ...startProgressOf(service, elapsedMs) })
+    : evaluateStarting(service, unit, elapsedMs);
 };
 
 /** The reason for a unit that systemd is stopping: it waits for the process until `TimeoutStopSec=`. */
@@ -188,25 +200,31 @@ export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): R
 };
 
 /** Explains a unit that is down without having failed. */
-const judgeIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): InstanceVerdict => {
+const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): InstanceVerdict => {
   const [trigger] = unit.triggers ?? [];
   if (trigger !== undefined)
     return plainVerdict('down', { kind: 'stopped', how: 'untriggered', by: trigger.unit });
-  const by = skippedBy(unit);
-  if (by !== undefined) return plainVerdict('down', { kind: 'skipped', by });
+  const skipCause = skippedBy(unit);
+  if (skipCause !== undefined) return plainVerdict('down', { kind: 'skipped', by: skipCause });
   // A unit that is disabled at boot is not started by the boot target either.
-  if (isDisabled(unit)) return down({ kind: 'stopped', how: 'disabled' });
+  if (isDisabled(unit)) return downVerdict({ kind: 'stopped', how: 'disabled' });
   const hasBooted = isBootOver(snapshot);
-  const inactive = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
-  if (inactive?.kind !== 'left-behind') {
+  const inactiveReason = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
+  if (inactiveReason?.kind !== 'left-behind') {
     if (unit.inactiveEnterMs || isUnloaded(unit))
-      return down({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
-    return down({ kind: 'stopped', how: hasBooted && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
+      return downVerdict({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
+    return downVerdict({
+      kind: 'stopped',
+      how: hasBooted && wasDropped(unit) ? 'dropped' : 'not-since-boot',
+    });
   }
-  return { ...plainVerdict('down', { kind: 'left-behind', of: 'service' }), left: { after: inactive.after } };
+  return {
+    ...plainVerdict('down', { kind: 'left-behind', of: 'service' }),
+    left: { after: inactiveReason.after },
+  };
 };
 
-/** Judges an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
+/** Evaluates an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
 export const judgeUnit = (
   service: Service,
   unit: UnitFacts,
@@ -218,26 +236,26 @@ export const judgeUnit = (
   // A unit that runs does not need its file.
   const fault = isUp(unit) ? undefined : loadFault(unit);
   if (fault !== undefined) return plainVerdict('down', { kind: 'unusable', load: fault.kind });
-  if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
+  if (isCrashing(unit)) return downVerdict(failureOf(unit, snapshot, nowMs));
   const timer = stalledTimer(unit)?.unit;
   if (timer) return plainVerdict('degraded', { kind: 'stalled', timer });
   switch (phaseOf(unit)) {
     case 'starting':
     case 'between-tries':
-      return judgeActivating(service, unit, snapshot, nowMs);
+      return evaluateActivating(service, unit, snapshot, nowMs);
     case 'failed':
       if (hasPassedOn('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
-      return down(failureOf(unit, snapshot, nowMs));
+      return downVerdict(failureOf(unit, snapshot, nowMs));
     case 'stopping':
-      return down(stopping(unit, snapshot, nowMs));
+      return downVerdict(stopping(unit, snapshot, nowMs));
     case 'inactive':
       if (isOnCall(unit)) return undefined;
       if (isHeldBetweenTries(unit))
-        return down({ ...failureOf(unit, snapshot, nowMs), waits: waitsFor(service, snapshot) });
-      if (isIdle(unit)) return judgeIdle(service, unit, snapshot);
+        return downVerdict({ ...failureOf(unit, snapshot, nowMs), waits: waitingReason(service, snapshot) });
+      if (isIdle(unit)) return evaluateIdle(service, unit, snapshot);
       return {
         verdict: 'starting',
-        reason: waitsFor(service, snapshot),
+        reason: waitingReason(service, snapshot),
         hasTimeToStart: true,
         mayBeSymptom: true,
       };

@@ -37,7 +37,7 @@ export const fileObstacle = (unit: UnitFacts): string | undefined => {
 };
 
 /** Why a start of the boot target does not start this unit; undefined when it does. */
-const obstacle = (
+const startObstacle = (
   topology: Topology,
   unit: UnitFacts,
   conditions: UnmetConditions | undefined,
@@ -66,39 +66,43 @@ export const deadUnits = (
 ): DeadUnits => {
   const topology = topologyOn(clusterTopology, node);
   // The boot target starts neither user units nor scheduled jobs.
-  const order = watchedUnits(topology, node, snapshot).filter(
+  const unitNames = watchedUnits(topology, node, snapshot).filter(
     (unit) => !isUserUnit(unit) && serviceByUnit(topology, unit)?.job !== true,
   );
-  const known = order.flatMap((name) => unitIn(snapshot, name) ?? []);
-  const satisfied = new Set(known.filter(isStartDone).map(({ unit }) => unit));
-  const units = known.filter(({ unit }) => !satisfied.has(unit) || stepByName(topology, unit) === undefined);
+  const reportedUnits = unitNames.flatMap((name) => unitIn(snapshot, name) ?? []);
+  const finishedUnits = new Set(reportedUnits.filter(isStartDone).map(({ unit }) => unit));
+  const units = reportedUnits.filter(
+    ({ unit }) => !finishedUnits.has(unit) || stepByName(topology, unit) === undefined,
+  );
   const obstacles = new Map<UnitName, string>();
   for (const unit of units) {
-    const obstacleText = obstacle(topology, unit, conditions);
+    const obstacleText = startObstacle(topology, unit, conditions);
     if (obstacleText !== undefined) obstacles.set(unit.unit, obstacleText);
   }
   const stopped = units.filter((unit) => isLoaded(unit) && isIdle(unit));
-  const needed = new Set(stopped.flatMap((unit) => requirementsOf(topology, unit.unit)));
+  const requiredUnits = new Set(stopped.flatMap((unit) => requirementsOf(topology, unit.unit)));
   for (const unit of stopped) {
-    if (isDisabled(unit) && !needed.has(unit.unit)) obstacles.set(unit.unit, 'is disabled');
+    if (isDisabled(unit) && !requiredUnits.has(unit.unit)) obstacles.set(unit.unit, 'is disabled');
   }
-  const blockingRequirement = (name: UnitName, seen: ReadonlySet<UnitName>): UnitName | undefined => {
+  const blockingRequirement = (name: UnitName, visited: ReadonlySet<UnitName>): UnitName | undefined => {
     for (const required of requirementsOf(topology, name)) {
-      if (seen.has(required) || satisfied.has(required)) continue;
+      if (visited.has(required) || finishedUnits.has(required)) continue;
       if (obstacles.has(required)) return required;
-      const deeper = blockingRequirement(required, new Set([...seen, required]));
-      if (deeper !== undefined) return deeper;
+      const indirectBlocker = blockingRequirement(required, new Set([...visited, required]));
+      if (indirectBlocker !== undefined) return indirectBlocker;
     }
     return undefined;
   };
-  const held = stopped.flatMap((unit): LeftDown[] => {
-    const by = obstacles.has(unit.unit) ? undefined : blockingRequirement(unit.unit, new Set([unit.unit]));
-    return by === undefined ? [] : [{ unit: unit.unit, why: `requires ${unitLabel(by)}` }];
+  const blockedUnits = stopped.flatMap((unit): LeftDown[] => {
+    const blocker = obstacles.has(unit.unit)
+      ? undefined
+      : blockingRequirement(unit.unit, new Set([unit.unit]));
+    return blocker === undefined ? [] : [{ unit: unit.unit, why: `requires ${unitLabel(blocker)}` }];
   });
-  const isHeld = (name: UnitName): boolean => held.some((one) => one.unit === name);
+  const isBlocked = (name: UnitName): boolean => blockedUnits.some((one) => one.unit === name);
   return {
-    starts: stopped.map((unit) => unit.unit).filter((name) => !obstacles.has(name) && !isHeld(name)),
-    leftDown: [...[...obstacles].map(([unit, why]) => ({ unit, why })), ...held],
+    starts: stopped.map((unit) => unit.unit).filter((name) => !obstacles.has(name) && !isBlocked(name)),
+    leftDown: [...[...obstacles].map(([unit, why]) => ({ unit, why })), ...blockedUnits],
   };
 };
 

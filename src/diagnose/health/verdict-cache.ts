@@ -1,8 +1,8 @@
 /**
- * Caches the results of judging a cluster's health, because the judgement runs after every poll and few facts change.
- * Facts are immutable, so a result is reused while its inputs are the same objects and time alone cannot change it. An
- * instance is one service on one node, a `Placement` is its position in the lists, and a `NodeContext` is what the
- * instances of a node have in common. The cache never changes a result.
+ * Caches the results of evaluating a cluster's health, because the evaluation runs after every poll and few facts
+ * change. Facts are immutable, so a result is reused while its inputs are the same objects and time alone cannot change
+ * it. An instance is one service on one node, a `Placement` is its position in the lists, and a `NodeContext` is what
+ * the instances of a node have in common. The cache never changes a result.
  */
 
 import { ANSWER_NAMES } from '../../model/answers.ts';
@@ -21,29 +21,37 @@ const reportsNetworkFault = ({ processStats }: ClusterFacts): boolean =>
     ({ unanswered, roundTripMs }) => unanswered.length > 0 || roundTripMs !== undefined,
   );
 
-/** Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes, too. */
+/**
+ * Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes,
+ * too.
+ */
 export const nodesWithNewFacts = (
   { nodes }: Inventory,
-  before: ClusterFacts,
+  previousFacts: ClusterFacts,
   facts: ClusterFacts,
 ): ReadonlySet<NodeName> => {
-  const found = new Set<NodeName>();
+  const changedNodes = new Set<NodeName>();
   // A node's report of unanswered connections changes the verdicts of other nodes.
   const affectsOtherNodes =
-    before.processStats !== facts.processStats && (reportsNetworkFault(before) || reportsNetworkFault(facts));
-  if (before.startedAtMs !== facts.startedAtMs || affectsOtherNodes)
+    previousFacts.processStats !== facts.processStats &&
+    (reportsNetworkFault(previousFacts) || reportsNetworkFault(facts));
+  if (previousFacts.startedAtMs !== facts.startedAtMs || affectsOtherNodes)
     return new Set(nodes.map(({ name }) => name));
-  for (const [id, known] of facts.checks) if (before.checks.get(id) !== known) found.add(known.target.node);
-  const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {
-    if (old === now) return;
-    for (const { name } of nodes) if (old.get(name) !== now.get(name)) found.add(name);
+  for (const [id, check] of facts.checks)
+    if (previousFacts.checks.get(id) !== check) changedNodes.add(check.target.node);
+  const addChangedNodes = <T>(
+    previous: ReadonlyMap<NodeName, T>,
+    current: ReadonlyMap<NodeName, T>,
+  ): void => {
+    if (previous === current) return;
+    for (const { name } of nodes) if (previous.get(name) !== current.get(name)) changedNodes.add(name);
   };
-  compare(before.units, facts.units);
-  compare(before.clocks, facts.clocks);
-  compare(before.links, facts.links);
-  compare(before.hosts, facts.hosts);
-  for (const name of ANSWER_NAMES) compare<unknown>(before[name], facts[name]);
-  return found;
+  addChangedNodes(previousFacts.units, facts.units);
+  addChangedNodes(previousFacts.clocks, facts.clocks);
+  addChangedNodes(previousFacts.links, facts.links);
+  addChangedNodes(previousFacts.hosts, facts.hosts);
+  for (const name of ANSWER_NAMES) addChangedNodes<unknown>(previousFacts[name], facts[name]);
+  return changedNodes;
 };
 
 type CachedInstance = {
@@ -52,10 +60,10 @@ type CachedInstance = {
   readonly untilMs: number;
 };
 
-/** The results of one judgement, by placement or by node. */
+/** The results of one evaluation, by placement or by node. */
 type Results = {
   readonly contexts: readonly NodeContext[];
-  /** Each instance judged on its own, before its dependencies may explain it. */
+  /** Each instance evaluated on its own, before its dependencies may explain it. */
   readonly standalone: readonly CachedInstance[];
   /** Each instance after the other instances are considered. */
   readonly members: readonly JudgedInstance[];
@@ -104,66 +112,70 @@ export const validUntilMs = (
   if (changesWithTime(instance)) return Number.NEGATIVE_INFINITY;
   let untilMs = Number.POSITIVE_INFINITY;
   let newestMs: number | undefined;
-  let everyMs: number | undefined;
+  let shortestIntervalMs: number | undefined;
   for (const id of checks) {
-    const known = facts.checks.get(id);
-    const intervalMs = known?.target.spec.intervalMs ?? options.intervalMs;
-    everyMs = Math.min(everyMs ?? intervalMs, intervalMs);
-    const last = known?.last;
+    const check = facts.checks.get(id);
+    const intervalMs = check?.target.spec.intervalMs ?? options.intervalMs;
+    shortestIntervalMs = Math.min(shortestIntervalMs ?? intervalMs, intervalMs);
+    const last = check?.last;
     if (last === undefined) continue;
     newestMs = Math.max(newestMs ?? last.atMs, last.atMs);
     untilMs = Math.min(untilMs, last.atMs + staleAfterMs(last, intervalMs, options.lag) + 1);
   }
   if (newestMs !== undefined && instance.ageMs !== undefined) {
-    untilMs = Math.min(untilMs, newestMs + instance.ageMs + (everyMs ?? options.intervalMs));
+    untilMs = Math.min(untilMs, newestMs + instance.ageMs + (shortestIntervalMs ?? options.intervalMs));
   }
   const snapshot = freshPoll(facts.units.get(node), nowMs);
   if (snapshot !== undefined) untilMs = Math.min(untilMs, snapshot.atMs + SNAPSHOT_FRESH_MS + 1);
-  const answers = answersUnderLag({ checkIds: checks, checks: facts.checks, snapshot, options });
-  for (const { oldFromMs } of answers) untilMs = Math.min(untilMs, oldFromMs);
+  const responses = answersUnderLag({ checkIds: checks, checks: facts.checks, snapshot, options });
+  for (const { oldFromMs } of responses) untilMs = Math.min(untilMs, oldFromMs);
   const { certificateNotAfterMs: endMs } = instance;
   if (endMs !== undefined) untilMs = Math.min(untilMs, endMs - options.certificateWarnMs);
   return untilMs;
 };
 
 /**
- * Opens the cache of the previous judgement. Each lookup returns a result that is still valid, or undefined. Nothing is
- * reused after a change of placements or options, or after the clock was set back.
+ * Opens the cache of the previous evaluation. Each lookup returns a result that is still valid, or undefined. Nothing
+ * is reused after a change of placements or options, or after the clock was set back.
  */
 export const cacheFor = (input: JudgeInput, placements: Placements) => {
   const { inventory, facts, options, nowMs, previous } = input;
   const entry = previous && entries.get(previous);
   const isUsable = entry?.placements === placements && entry.options === options && entry.atMs <= nowMs;
-  const last = isUsable ? entry : { ...NO_RESULTS, facts };
-  const changedNodes = nodesWithNewFacts(inventory, last.facts, facts);
+  const lastResults = isUsable ? entry : { ...NO_RESULTS, facts };
+  const changedNodes = nodesWithNewFacts(inventory, lastResults.facts, facts);
   const hasNewFacts = ({ node, checks }: Placement): boolean =>
     changedNodes.has(node) &&
-    (last.facts.units.get(node) !== facts.units.get(node) ||
-      last.facts.clocks.get(node) !== facts.clocks.get(node) ||
-      checks.some((id) => last.facts.checks.get(id) !== facts.checks.get(id)));
+    (lastResults.facts.units.get(node) !== facts.units.get(node) ||
+      lastResults.facts.clocks.get(node) !== facts.clocks.get(node) ||
+      checks.some((id) => lastResults.facts.checks.get(id) !== facts.checks.get(id)));
 
   return {
-    /** The context of a node. A new one that equals the last is replaced by it, so that the node's instances stay valid. */
-    context: (name: NodeName, nodeIndex: number, judge: () => NodeContext): NodeContext => {
-      const context = last.contexts[nodeIndex];
+    /**
+     * The context of a node. A new one that equals the last is replaced by it, so that the node's instances stay valid.
+     */
+    context: (name: NodeName, nodeIndex: number, evaluate: () => NodeContext): NodeContext => {
+      const context = lastResults.contexts[nodeIndex];
       const isValid = context && isIndependentOfTime(context) && !changedNodes.has(name);
-      return isValid ? context : share(context, judge());
+      return isValid ? context : share(context, evaluate());
     },
 
     /** The cached verdict of an instance on its own facts, before its group and dependencies are considered. */
-    standalone: (place: Placement, context: NodeContext): CachedInstance | undefined => {
-      const cached = last.standalone[place.index];
-      const isValid = cached && nowMs < cached.untilMs && last.contexts[place.at] === context;
-      return isValid && !hasNewFacts(place) ? cached : undefined;
+    standalone: (placement: Placement, context: NodeContext): CachedInstance | undefined => {
+      const cached = lastResults.standalone[placement.index];
+      const isValid = cached && nowMs < cached.untilMs && lastResults.contexts[placement.at] === context;
+      return isValid && !hasNewFacts(placement) ? cached : undefined;
     },
 
-    /** The published state of a completely judged instance. */
+    /** The published state of a completely evaluated instance. */
     instance: (member: JudgedInstance, index: number): InstanceState | undefined =>
-      member === last.members[index] ? last.instances[index] : undefined,
+      member === lastResults.members[index] ? lastResults.instances[index] : undefined,
 
-    /** The instances by id. Copying the last map and replacing the changed entries is faster than building a new one. */
+    /**
+     * The instances by id. Copying the last map and replacing the changed entries is faster than building a new one.
+     */
     instancesById: (instances: readonly InstanceState[]): ReadonlyMap<InstanceId, InstanceState> => {
-      const changed = instances.filter((instance, index) => instance !== last.instances[index]);
+      const changed = instances.filter((instance, index) => instance !== lastResults.instances[index]);
       if (isUsable && previous && changed.length === 0) return previous.instances;
       const byId = new Map(isUsable ? previous?.instances : undefined);
       for (const instance of changed) byId.set(instance.id, instance);
@@ -172,9 +184,9 @@ export const cacheFor = (input: JudgeInput, placements: Placements) => {
 
     /** The state of a node, given its context and the states of all instances. */
     node: (name: NodeName, nodeIndex: number, context: NodeContext, instances: readonly InstanceState[]) =>
-      last.contexts[nodeIndex] === context &&
-      last.facts.links.get(name) === facts.links.get(name) &&
-      placements.byNode[nodeIndex]?.every(({ index }) => last.instances[index] === instances[index])
+      lastResults.contexts[nodeIndex] === context &&
+      lastResults.facts.links.get(name) === facts.links.get(name) &&
+      placements.byNode[nodeIndex]?.every(({ index }) => lastResults.instances[index] === instances[index])
         ? previous?.nodes.get(name)
         : undefined,
 

@@ -15,7 +15,9 @@ import {
 
 const mitigationText = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
   service.mitigations.find(
-    (one) => one.when === when && (one.capabilities === undefined || one.capabilities.includes(id)),
+    (mitigation) =>
+      mitigation.when === when &&
+      (mitigation.capabilities === undefined || mitigation.capabilities.includes(id)),
   )?.text;
 
 /**
@@ -48,15 +50,22 @@ export const capabilityWord = (state: CapabilityStatus): string => (state === 'a
  * The statuses, worst first. `starting` ends by itself, so it is better than `degraded`. `unknown` may hide a failure,
  * so it is worse than `at-risk`.
  */
-const WORST: readonly CapabilityStatus[] = ['lost', 'degraded', 'starting', 'unknown', 'at-risk', 'works'];
+const WORST_FIRST: readonly CapabilityStatus[] = [
+  'lost',
+  'degraded',
+  'starting',
+  'unknown',
+  'at-risk',
+  'works',
+];
 
 /** True if users are worse off with a capability in state `a` than with one in state `b`. */
 export const isWorse = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
-  WORST.indexOf(a) < WORST.indexOf(b);
+  WORST_FIRST.indexOf(a) < WORST_FIRST.indexOf(b);
 
 /** For a lost capability, services that only degrade it are listed as causes, too. */
-const countsAsCause = (one: CapabilityStatus, worstStatus: CapabilityStatus): boolean =>
-  (one === worstStatus && worstStatus !== 'works') || (worstStatus === 'lost' && one === 'degraded');
+const countsAsCause = (status: CapabilityStatus, worstStatus: CapabilityStatus): boolean =>
+  (status === worstStatus && worstStatus !== 'works') || (worstStatus === 'lost' && status === 'degraded');
 
 const STATUS_BY_IMPACT: Readonly<Record<Exclude<ServiceImpact['kind'], 'lost'>, CapabilityStatus>> = {
   failing: 'degraded',
@@ -91,7 +100,7 @@ const contributions = (topology: Topology, impacts: Impacts): readonly Contribut
   });
 
 const worstEffect = (rowsInvolved: readonly Contribution[]): CapabilityStatus =>
-  WORST.find((one) => rowsInvolved.some(({ effect }) => effect === one)) ?? 'works';
+  WORST_FIRST.find((status) => rowsInvolved.some(({ effect }) => effect === status)) ?? 'works';
 
 const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): CapabilityCause => {
   const worksElsewhere = impact.kind === 'works' || impact.kind === 'at-risk';
@@ -112,15 +121,15 @@ const causesOf = (contributions: readonly Contribution[], state: ServiceVerdicts
 };
 
 /**
- * Judges the rows of the matrix that name no capability and only have a sentence, such as "Nobody can log in". Each
+ * Evaluates the rows of the matrix that name no capability and only have a sentence, such as "Nobody can log in". Each
  * distinct sentence is returned like a capability: the sentence is its title, and `lost` means that it is true now.
  */
 export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
   const rows = contributions(state.topology, serviceImpactsOf(state));
   const rowsInvolved = rows.filter(({ row }) => row.severity !== 'works' && row.capabilities.length === 0);
-  return [...Map.groupBy(rowsInvolved, ({ row }) => row.text)].map(([id, all]) => {
-    const worstStatus = worstEffect(all);
-    const causes = worstStatus === 'works' ? [] : all.filter(({ effect }) => effect === worstStatus);
+  return [...Map.groupBy(rowsInvolved, ({ row }) => row.text)].map(([id, sentenceRows]) => {
+    const worstStatus = worstEffect(sentenceRows);
+    const causes = worstStatus === 'works' ? [] : sentenceRows.filter(({ effect }) => effect === worstStatus);
     const [first] = causes;
     // The row's sentence describes a total loss, so it would overstate a partial one.
     const isPartialLoss = first?.row.severity === 'lost' && worstStatus === 'degraded';
@@ -149,10 +158,10 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
     const causes = rowsInvolved.filter(({ effect }) => hasNoData || countsAsCause(effect, worstStatus));
     const mitigation = rowsInvolved
       .filter(({ effect, row }) => effect === worstStatus && row.severity !== 'works')
-      .map((part) => mitigationInForce(part, id, state))
+      .map((contribution) => mitigationInForce(contribution, id, state))
       .find((text) => text !== undefined);
-    const deciding = causes.filter(({ effect }) => effect === status);
-    const isDerived = deciding.length > 0 && deciding.every(({ row }) => row.isDerived);
+    const decidingCauses = causes.filter(({ effect }) => effect === status);
+    const isDerived = decidingCauses.length > 0 && decidingCauses.every(({ row }) => row.isDerived);
     return [
       { id, title, state: status, ...causesOf(causes, state), mitigation, ...(isDerived && { isDerived }) },
     ];

@@ -1,6 +1,7 @@
 /**
- * Applies the rows of the impact matrix that say what the dependants of a lost service are without, such as their
- * configuration. Such a dependant may keep running and pass its checks, but it must not look healthy. Pure.
+ * Degrades the dependants of a lost service. The impact matrix of the topology file may say what they lose with it
+ * (`dependantsLose`), such as their configuration. Such a dependant may keep running and pass its checks, but it must
+ * not look healthy. Pure.
  */
 
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -12,22 +13,22 @@ import { servesNobody } from '../health/rollup.ts';
 import { reasonCell } from '../reasons/text.ts';
 
 /** The service may be lost only as seen from this host, so its dependants may still reach it. */
-const isLossDoubtful = ({ name }: Service, findings: readonly Finding[]): boolean =>
+const isLossUncertain = ({ name }: Service, findings: readonly Finding[]): boolean =>
   findings.some(({ services, priority }) => priority === 'doubtful-outage' && services.includes(name));
 
-const deprivedBy = (
+const degradedDependantsOf = (
   dependency: Service,
   health: ClusterHealth,
   findings: readonly Finding[],
 ): readonly InstanceState[] => {
   const { topology, services } = health;
-  const what = dependency.impact.find(
+  const lostFeature = dependency.impact.find(
     ({ dependantsLose, guess }) => dependantsLose && !guess,
   )?.dependantsLose;
   const state = services.get(dependency.name);
-  if (what === undefined || state === undefined) return [];
-  if (!servesNobody(health, state) || isLossDoubtful(dependency, findings)) return [];
-  const reason = { kind: 'lost-with', what, dependency: dependency.name } as const;
+  if (lostFeature === undefined || state === undefined) return [];
+  if (!servesNobody(health, state) || isLossUncertain(dependency, findings)) return [];
+  const reason = { kind: 'lost-with', what: lostFeature, dependency: dependency.name } as const;
   return topology.services
     .filter(({ name }) => allDependencies(topology, name).includes(dependency.name))
     .flatMap(({ name }) => membersOf(health, name))
@@ -48,7 +49,7 @@ export const deprivedInstances = (
   health: ClusterHealth,
   findings: readonly Finding[],
 ): readonly InstanceState[] =>
-  health.topology.services.flatMap((service) => deprivedBy(service, health, findings));
+  health.topology.services.flatMap((service) => degradedDependantsOf(service, health, findings));
 
 /** The instance without such a loss, which is concluded from the topology and was not observed on the instance. */
 export const asObserved = (instance: InstanceState): InstanceState =>

@@ -59,27 +59,33 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
   if (affectedServices === undefined && [...state.instances.values()].filter(isHealthy).some(logsErrors))
     return false;
   const impacts = serviceImpactsOf(state);
-  const failing = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
+  const unhealthyMembersOf = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
   return topology.services.every((service) => {
     const { name } = service;
     const impact = impacts.get(name);
-    const failingDependencies = hardClosure(topology, name).filter((one) => failing(one).length > 0);
-    if (
-      impact === undefined ||
-      (affectedServices && ![name, ...failingDependencies].some((one) => affectedServices.includes(one)))
-    )
-      return true;
+    const failingDependencies = hardClosure(topology, name).filter(
+      (one) => unhealthyMembersOf(one).length > 0,
+    );
+    const isRelevant =
+      affectedServices === undefined ||
+      [name, ...failingDependencies].some((related) => affectedServices.includes(related));
+    if (impact === undefined || !isRelevant) return true;
     if ((impact.kind !== 'works' && impact.kind !== 'at-risk') || impact.risk?.kind === 'split') return false;
-    const unhealthy = failing(name);
+    const unhealthy = unhealthyMembersOf(name);
     if (unhealthy.length === 0 && services.get(name)?.verdict === 'ok') return true;
     // An instance that fails on a node whose dependencies are healthy may show that a fault has spread from another
     // node.
-    const hasFailingDependencyHere = ({ node }: InstanceState): boolean =>
-      failingDependencies.some((one) => failing(one).some((at) => at.node === node));
+    const hasLocalFailingDependency = ({ node }: InstanceState): boolean =>
+      failingDependencies.some((dependency) =>
+        unhealthyMembersOf(dependency).some((instance) => instance.node === node),
+      );
+    const isImpactDocumented = service.impact.some(({ guess }) => !guess);
+    const needsEveryNode = service.impact.some(({ perNode, severity }) => perNode && severity !== 'works');
+    const isContained = failingDependencies.length === 0 || unhealthy.every(hasLocalFailingDependency);
     return (
-      service.impact.some(({ guess }) => !guess) &&
-      !service.impact.some(({ perNode, severity }) => perNode && severity !== 'works') &&
-      (failingDependencies.length === 0 || unhealthy.every(hasFailingDependencyHere)) &&
+      isImpactDocumented &&
+      !needsEveryNode &&
+      isContained &&
       isTakenOver(service, state, affectedServices !== undefined)
     );
   });

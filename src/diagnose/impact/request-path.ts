@@ -44,7 +44,7 @@ export type RequestPath = {
 type Context = ServiceVerdicts & { readonly impacts: Impacts };
 
 /** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
-const slowLeader = (state: Context, name: ServiceName): string | undefined => {
+const slowLeaderText = (state: Context, name: ServiceName): string | undefined => {
   const leader = instanceAt(state, { service: name, node: state.services.get(name)?.quorum?.leader ?? '' });
   const reason = leader?.checks.find((check) => check.reason?.kind === 'slow')?.reason;
   return leader === undefined || reason === undefined
@@ -52,10 +52,10 @@ const slowLeader = (state: Context, name: ServiceName): string | undefined => {
     : `leader ${leader.node} ${reasonText(reason)}`;
 };
 
-type Received = Pick<PathHop, 'state' | 'verdict' | 'why'>;
+type HopResult = Pick<PathHop, 'state' | 'verdict' | 'why'>;
 
-/** Judges a hop by its receiving service: a request passes while any instance of that service works. */
-const judgeReceiver = (context: Context, name: ServiceName): Received => {
+/** Evaluates a hop by its receiving service: a request passes while any instance of that service works. */
+const evaluateReceiver = (context: Context, name: ServiceName): HopResult => {
   if (!serviceByName(context.topology, name)) return { state: 'unwatched', verdict: 'unknown', why: '' };
   const impact = context.impacts.get(name);
   if (impact === undefined) return { state: 'uncertain', verdict: 'unknown', why: 'runs on no watched node' };
@@ -66,7 +66,7 @@ const judgeReceiver = (context: Context, name: ServiceName): Received => {
   if (risk?.kind === 'split') return { state: 'uncertain', verdict: 'degraded', why };
   if (kind === 'starting') return { state: 'uncertain', verdict: 'starting', why };
   if (kind === 'unseen') return { state: 'uncertain', verdict: 'unknown', why };
-  const delay = slowLeader(context, name);
+  const delay = slowLeaderText(context, name);
   return delay
     ? { state: 'slow', verdict: 'degraded', why: delay }
     : { state: 'passes', verdict: 'ok', why: '' };
@@ -74,26 +74,26 @@ const judgeReceiver = (context: Context, name: ServiceName): Received => {
 
 /** The service at the end of a lost service's chain of blockers, as long as these are lost, too. */
 const rootOf = (context: Context, name: ServiceName): ServiceName => {
-  const seen = new Set<ServiceName>();
-  let at = name;
-  while (!seen.has(at)) {
-    seen.add(at);
-    const next = context.services.get(at)?.blockedBy?.service;
-    if (next === undefined || context.impacts.get(next)?.kind !== 'lost') return at;
-    at = next;
+  const visited = new Set<ServiceName>();
+  let current = name;
+  while (!visited.has(current)) {
+    visited.add(current);
+    const next = context.services.get(current)?.blockedBy?.service;
+    if (next === undefined || context.impacts.get(next)?.kind !== 'lost') return current;
+    current = next;
   }
   return name;
 };
 
-const rootText = (context: Context, name: ServiceName, place: ServiceName): string => {
+const rootText = (context: Context, name: ServiceName, failingService: ServiceName): string => {
   const root = rootOf(context, name);
   const { quorum, verdict } = context.services.get(root) ?? {};
   const title = serviceTitle(context.topology, root);
   if (quorum?.standing === 'lost' && verdict !== 'blocked') {
-    const lack = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
-    return root === place ? lack : `${title} has ${lack}`;
+    const problem = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
+    return root === failingService ? problem : `${title} has ${problem}`;
   }
-  return `${root === place ? '' : `${title} is `}${context.impacts.get(root)?.text ?? 'lost'}`;
+  return `${root === failingService ? '' : `${title} is `}${context.impacts.get(root)?.text ?? 'lost'}`;
 };
 
 /** Where a request fails: a failed call fails its caller, and a forwarded request fails at the receiver. */
@@ -101,37 +101,37 @@ const failingServiceOf = ({ from, to, kind }: FlowHop): ServiceName => (kind ===
 
 const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   const requestName = context.topology.request ?? 'request';
-  const first = (state: HopState): PathHop | undefined => hops.find((hop) => hop.state === state);
-  const dead = first('dead');
-  if (dead !== undefined) {
-    const place = failingServiceOf(dead.hop);
-    return `A ${requestName} fails at ${serviceTitle(context.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
+  const firstHopIn = (state: HopState): PathHop | undefined => hops.find((hop) => hop.state === state);
+  const deadHop = firstHopIn('dead');
+  if (deadHop !== undefined) {
+    const failingService = failingServiceOf(deadHop.hop);
+    return `A ${requestName} fails at ${serviceTitle(context.topology, failingService)}: ${rootText(context, deadHop.hop.to, failingService)}.`;
   }
   // The path's capability may also need services that are not on the path. If it is lost, no success is claimed.
   const pathCapability = context.topology.capabilities.find(({ flow }) => flow);
   if (judgeCapabilities(context).some(({ id, state }) => id === pathCapability?.id && state === 'lost'))
     return '';
-  const uncertain = first('uncertain');
-  if (uncertain !== undefined) {
-    const title = serviceTitle(context.topology, uncertain.hop.to);
-    if (uncertain.verdict === 'starting')
-      return `A ${requestName} does not succeed yet: ${title} is ${uncertain.why}.`;
-    return uncertain.verdict === 'degraded'
-      ? `A ${requestName} may fail at ${title}: ${uncertain.why}.`
+  const uncertainHop = firstHopIn('uncertain');
+  if (uncertainHop !== undefined) {
+    const title = serviceTitle(context.topology, uncertainHop.hop.to);
+    if (uncertainHop.verdict === 'starting')
+      return `A ${requestName} does not succeed yet: ${title} is ${uncertainHop.why}.`;
+    return uncertainHop.verdict === 'degraded'
+      ? `A ${requestName} may fail at ${title}: ${uncertainHop.why}.`
       : `It is not known if a ${requestName} gets past ${title}.`;
   }
-  const slow = first('slow');
-  if (slow !== undefined)
-    return `A ${requestName} would succeed slowly: ${serviceTitle(context.topology, slow.hop.to)}, ${slow.why}.`;
-  return first('passes') === undefined ? '' : `A ${requestName} would succeed.`;
+  const slowHop = firstHopIn('slow');
+  if (slowHop !== undefined)
+    return `A ${requestName} would succeed slowly: ${serviceTitle(context.topology, slowHop.hop.to)}, ${slowHop.why}.`;
+  return firstHopIn('passes') === undefined ? '' : `A ${requestName} would succeed.`;
 };
 
-const WORST: readonly HopState[] = ['dead', 'uncertain', 'slow', 'passes'];
+const WORST_FIRST: readonly HopState[] = ['dead', 'uncertain', 'slow', 'passes'];
 
 /** The documented fallback for the loss of the service, preferring one that applies to all capabilities. */
 const mitigationOnLoss = (service: Service | undefined): string | undefined => {
-  const loss = service?.mitigations.filter((mitigation) => mitigation.when === 'loss') ?? [];
-  return (loss.find((mitigation) => mitigation.capabilities === undefined) ?? loss[0])?.text;
+  const mitigations = service?.mitigations.filter((mitigation) => mitigation.when === 'loss') ?? [];
+  return (mitigations.find((mitigation) => mitigation.capabilities === undefined) ?? mitigations[0])?.text;
 };
 
 /** The receivers of those hops that are in one of these states, each once. */
@@ -139,25 +139,25 @@ const receivers = (hops: readonly PathHop[], ...states: readonly HopState[]): re
   ...new Set(hops.filter(({ state }) => states.includes(state)).map(({ hop }) => hop.to)),
 ];
 
-/** Applies the documented path of a request to the judged cluster. */
+/** Applies the documented path of a request to the evaluated cluster. */
 export const requestPath = (state: ServiceVerdicts): RequestPath => {
   const { topology } = state;
   const context: Context = { ...state, impacts: serviceImpactsOf(state) };
-  const received = topology.flow.map((hop) => ({ hop, ...judgeReceiver(context, hop.to) }));
-  const firstDeadIndex = received.findIndex((one) => one.state === 'dead');
-  const hops = received.map(
+  const evaluatedHops = topology.flow.map((hop) => ({ hop, ...evaluateReceiver(context, hop.to) }));
+  const firstDeadIndex = evaluatedHops.findIndex((one) => one.state === 'dead');
+  const hops = evaluatedHops.map(
     (one, index): PathHop => ({ ...one, reached: firstDeadIndex < 0 || index <= firstDeadIndex }),
   );
-  const worstState = WORST.find((one) => hops.some((hop) => hop.state === one)) ?? 'unwatched';
-  const dead = hops[firstDeadIndex];
+  const worstState = WORST_FIRST.find((one) => hops.some((hop) => hop.state === one)) ?? 'unwatched';
+  const deadHop = hops[firstDeadIndex];
   return {
     hops,
     state: worstState,
     verdict:
       worstState === 'dead' ? 'down' : (hops.find((hop) => hop.state === worstState)?.verdict ?? 'unknown'),
     sentence: sentenceOf(context, hops),
-    diesAt: dead && failingServiceOf(dead.hop),
-    behind: dead === undefined ? [] : receivers(hops.slice(firstDeadIndex + 1), 'passes', 'slow'),
+    diesAt: deadHop && failingServiceOf(deadHop.hop),
+    behind: deadHop === undefined ? [] : receivers(hops.slice(firstDeadIndex + 1), 'passes', 'slow'),
     meanwhile: receivers(hops, 'dead').flatMap((name) => {
       const text = mitigationOnLoss(serviceByName(topology, name));
       return text === undefined ? [] : [{ service: name, text }];

@@ -27,7 +27,7 @@ import { leadersLabel } from '../reasons/group-text.ts';
 import { joined } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
 
-/** The part of a judged state that the impact depends on; a hypothetical state works, too. */
+/** The part of an evaluated state that the impact depends on; a hypothetical state works, too. */
 export type ServiceVerdicts = Pick<Cluster, 'topology' | 'services' | 'instances' | 'nodes'>;
 
 /**
@@ -97,9 +97,9 @@ export const unavailableNodesText = (
 ): string | undefined => {
   const unreachableNodes = out.filter((node) => isOutOfReach(state, node));
   const down = out.filter((node) => !unreachableNodes.includes(node));
-  const where = (state: string, nodes: readonly NodeName[]) =>
+  const describe = (state: string, nodes: readonly NodeName[]) =>
     nodes[0] && `${state} ${onNodesText(nodes, total)}`;
-  return joined(where('down', down), where('unreachable', unreachableNodes)) || undefined;
+  return joined(describe('down', down), describe('unreachable', unreachableNodes)) || undefined;
 };
 
 const lostText = (topology: Topology, state: ServiceState, members: readonly Member[]): string => {
@@ -111,9 +111,9 @@ const lostText = (topology: Topology, state: ServiceState, members: readonly Mem
       : `no leader, ${quorum.votes} of ${quorum.expected} answer`;
   }
   if (isPrimaryLost(members)) return 'no primary';
-  const where = onNodesText(members.map((member) => member.node));
-  if (members.every((member) => member.verdict === 'down')) return `down ${where}`;
-  if (members.every((member) => member.unreachable)) return `unreachable ${where}`;
+  const location = onNodesText(members.map((member) => member.node));
+  if (members.every((member) => member.verdict === 'down')) return `down ${location}`;
+  if (members.every((member) => member.unreachable)) return `unreachable ${location}`;
   const isRefused = members.every(isRefusing) || members.some(reportsRefusal);
   return isRefused ? failingText(members) : `0 of ${members.length} work`;
 };
@@ -128,18 +128,18 @@ const firstCheckText = (reason: Reason | undefined): string =>
 const failingText = (members: readonly Member[]): string => {
   const unhealthy = members.filter((member) => !isUnavailable(member) && member.verdict !== 'ok');
   const nodes = unhealthy.map((member) => member.node);
-  const where = onNodesText(nodes, members.length);
-  if (unhealthy.every(isSlow)) return `slow ${where}`;
-  if (unhealthy.every((member) => member.verdict === 'late')) return `late ${where}`;
+  const location = onNodesText(nodes, members.length);
+  if (unhealthy.every(isSlow)) return `slow ${location}`;
+  if (unhealthy.every((member) => member.verdict === 'late')) return `late ${location}`;
   const reasons = new Set(unhealthy.map(({ reason }) => firstCheckText(reason)));
   const [reason = ''] = reasons;
-  const what = reasons.size === 1 ? reason : 'fails its checks';
-  return `${what} ${where}`;
+  const problem = reasons.size === 1 ? reason : 'fails its checks';
+  return `${problem} ${location}`;
 };
 
-type Standing = Pick<ServiceImpact, 'kind' | 'text' | 'risk'>;
+type ImpactStatus = Pick<ServiceImpact, 'kind' | 'text' | 'risk'>;
 
-const WORKS: Standing = { kind: 'works', text: '' };
+const WORKS: ImpactStatus = { kind: 'works', text: '' };
 
 /** True if one more lost vote would break the quorum. Starting and unknown members count, as they may still vote. */
 const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean => {
@@ -149,12 +149,12 @@ const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean
       !member.unreachable &&
       (member.verdict === 'starting' || member.verdict === 'unknown'),
   ).length;
-  const outside = quorum.expected - quorum.members.length;
-  const counted = quorum.votes + starting + outside;
-  return counted < quorum.expected && counted <= quorum.needed;
+  const unwatchedCount = quorum.expected - quorum.members.length;
+  const possibleVotes = quorum.votes + starting + unwatchedCount;
+  return possibleVotes < quorum.expected && possibleVotes <= quorum.needed;
 };
 
-const raftImpact = (members: readonly Member[], quorum: QuorumState): Standing | undefined => {
+const raftImpact = (members: readonly Member[], quorum: QuorumState): ImpactStatus | undefined => {
   const votes = `${quorum.votes} of ${quorum.expected} votes`;
   if (quorum.standing === 'forming') return { kind: 'starting', text: `forming, ${votes}` };
   if (quorum.standing === 'unknown') return { kind: 'unseen', text: `${votes} seen` };
@@ -174,8 +174,8 @@ const raftImpact = (members: readonly Member[], quorum: QuorumState): Standing |
     : undefined;
 };
 
-/** Judges by the best instance: healthy, else without data, else starting, else failing. */
-const instancesImpact = (members: readonly Member[]): Standing => {
+/** Evaluates by the best instance: healthy, else without data, else starting, else failing. */
+const instancesImpact = (members: readonly Member[]): ImpactStatus => {
   const withVerdict = (verdict: InstanceState['verdict']): readonly Member[] =>
     members.filter((member) => member.verdict === verdict && !member.unreachable);
   const healthy = withVerdict('ok');
@@ -189,17 +189,31 @@ const instancesImpact = (members: readonly Member[]): Standing => {
       ? { kind: 'starting', text: 'starting' }
       : { kind: 'failing', text: failingText(members) };
   }
-  const [only, ...others] = [...healthy, ...withVerdict('degraded').filter(isDegradedButAnswering)];
-  const isLast = others.length + starting.length + unseen.length === 0 && members.length > 1;
-  if (!isLast || only === undefined) return WORKS;
-  const { node } = only;
+  const [firstWorking, ...otherWorking] = [
+    ...healthy,
+    ...withVerdict('degraded').filter(isDegradedButAnswering),
+  ];
+  const isLast = otherWorking.length + starting.length + unseen.length === 0 && members.length > 1;
+  if (!isLast || firstWorking === undefined) return WORKS;
+  const { node } = firstWorking;
   return { kind: 'at-risk', text: `1 of ${members.length} works, on ${node}`, risk: { kind: 'last', node } };
 };
 
 /** Worst first. */
-const KINDS: readonly ServiceImpact['kind'][] = ['lost', 'failing', 'starting', 'unseen', 'at-risk', 'works'];
+const KINDS_WORST_FIRST: readonly ServiceImpact['kind'][] = [
+  'lost',
+  'failing',
+  'starting',
+  'unseen',
+  'at-risk',
+  'works',
+];
 
-const standingOf = (topology: Topology, state: ServiceState, members: readonly Member[]): Standing => {
+const impactStatusOf = (
+  topology: Topology,
+  state: ServiceState,
+  members: readonly Member[],
+): ImpactStatus => {
   const { quorum } = state;
   if (isFunctionLost(members, quorum)) return { kind: 'lost', text: lostText(topology, state, members) };
   const byInstances = instancesImpact(members);
@@ -208,33 +222,36 @@ const standingOf = (topology: Topology, state: ServiceState, members: readonly M
   if (quorum === undefined) return byInstances;
   const byQuorum = raftImpact(members.filter(isVoter), quorum) ?? WORKS;
   // With a quorum, the votes measure the redundancy, so `at-risk` by instances is ignored. A worse result still counts.
-  return byInstances.kind !== 'at-risk' && KINDS.indexOf(byInstances.kind) < KINDS.indexOf(byQuorum.kind)
+  return byInstances.kind !== 'at-risk' &&
+    KINDS_WORST_FIRST.indexOf(byInstances.kind) < KINDS_WORST_FIRST.indexOf(byQuorum.kind)
     ? byInstances
     : byQuorum;
 };
 
 const serviceImpactOf = (
   service: Service,
-  all: ServiceVerdicts,
+  cluster: ServiceVerdicts,
   hasNoData: boolean,
 ): ServiceImpact | undefined => {
-  const state = all.services.get(service.name);
+  const state = cluster.services.get(service.name);
   if (state === undefined || state.instances.length === 0) return undefined;
-  const members = membersOf(all, service.name).map((instance) => ({
+  const members = membersOf(cluster, service.name).map((instance) => ({
     ...instance,
     // When members disagree about the leader, each side goes on working. That is a risk of the group, not a fault of
     // this member.
     verdict: workingVerdict(instance),
-    unreachable: isOutOfReach(all, instance.node),
+    unreachable: isOutOfReach(cluster, instance.node),
   }));
   const unavailable = members.filter(
-    (member) => isUnavailable(member) && !isFirstBoot(all.nodes.get(member.node)),
+    (member) => isUnavailable(member) && !isFirstBoot(cluster.nodes.get(member.node)),
   );
-  const answering = members.filter((member) => member.verdict === 'degraded' && !member.unreachable);
-  const isAllSlow = answering.length > 0 && answering.every(isSlow);
+  const responding = members.filter((member) => member.verdict === 'degraded' && !member.unreachable);
+  const isAllSlow = responding.length > 0 && responding.every(isSlow);
   return {
     service: service.name,
-    ...(hasNoData ? { kind: 'unseen', text: 'no node answers' } : standingOf(all.topology, state, members)),
+    ...(hasNoData
+      ? { kind: 'unseen', text: 'no node answers' }
+      : impactStatusOf(cluster.topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
     out: hasNoData ? [] : unavailable.map(({ node }) => node),
     working: members.filter((member) => member.verdict === 'ok' || isDegradedButAnswering(member)).length,
@@ -258,36 +275,40 @@ const impactOfLostNeeds = (
   if (impact?.kind !== 'works' && impact?.kind !== 'at-risk' && impact?.kind !== 'failing') return undefined;
   const isLost = (name: ServiceName): boolean => impacts.get(name)?.kind === 'lost';
   const { vital, helpful } = needsOf(topology, service);
-  const watched = vital.filter((name) => impacts.has(name));
-  const [lostNeed = helpful.find(isLost)] = watched.filter(isLost);
-  const { risk: _, ...rest } = impact;
-  const unknownNeed = watched.find((name) => impact.kind === 'works' && impacts.get(name)?.kind === 'unseen');
+  const watchedNeeds = vital.filter((name) => impacts.has(name));
+  const lostNeed = watchedNeeds.find(isLost) ?? helpful.find(isLost);
+  const { risk: _, ...withoutRisk } = impact;
+  const unknownNeed = watchedNeeds.find(
+    (name) => impact.kind === 'works' && impacts.get(name)?.kind === 'unseen',
+  );
   if (lostNeed === undefined)
     return unknownNeed
-      ? { ...rest, kind: 'unseen', text: `needs ${serviceTitle(topology, unknownNeed)}` }
+      ? { ...withoutRisk, kind: 'unseen', text: `needs ${serviceTitle(topology, unknownNeed)}` }
       : undefined;
-  const areAllLost = watched.length > 0 && watched.every(isLost);
+  const areAllLost = watchedNeeds.length > 0 && watchedNeeds.every(isLost);
   if (!areAllLost && impact.kind === 'failing') return undefined;
   const text = `without ${serviceTitle(topology, lostNeed)}`;
   // The passing checks contradict the loss, but they may not exercise the lost dependency.
-  if (areAllLost && impact.passesChecks) return { ...rest, kind: 'unseen', text: `answers ${text}` };
-  const slow = impact.slow || !watched.some(isLost);
-  return { ...rest, kind: areAllLost ? 'lost' : 'failing', slow, text };
+  if (areAllLost && impact.passesChecks) return { ...withoutRisk, kind: 'unseen', text: `answers ${text}` };
+  const slow = impact.slow || !watchedNeeds.some(isLost);
+  return { ...withoutRisk, kind: areAllLost ? 'lost' : 'failing', slow, text };
 };
 
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */
 const propagateLosses = (topology: Topology, impacts: readonly ServiceImpact[]): Impacts => {
-  const found = new Map(impacts.map((impact) => [impact.service, impact]));
+  const impactByService = new Map(impacts.map((impact) => [impact.service, impact]));
   // Each round goes one step further. An impact only gets worse, so this also ends where services need each other.
   for (;;) {
-    const worse = topology.services.flatMap((service) => impactOfLostNeeds(topology, service, found) ?? []);
-    if (worse.length === 0) return found;
-    for (const impact of worse) found.set(impact.service, impact);
+    const worsened = topology.services.flatMap(
+      (service) => impactOfLostNeeds(topology, service, impactByService) ?? [],
+    );
+    if (worsened.length === 0) return impactByService;
+    for (const impact of worsened) impactByService.set(impact.service, impact);
   }
 };
 
 /** The last result for each map of instances. One evaluation needs it several times. */
-const knownImpacts = new WeakMap<
+const impactCache = new WeakMap<
   ServiceVerdicts['instances'],
   ServiceVerdicts & { readonly impacts: Impacts }
 >();
@@ -298,12 +319,14 @@ const knownImpacts = new WeakMap<
  */
 export const serviceImpactsOf = (state: ServiceVerdicts): ReadonlyMap<ServiceName, ServiceImpact> => {
   const { topology, services, instances, nodes } = state;
-  const known = knownImpacts.get(instances);
-  if (known?.topology === topology && known.services === services && known.nodes === nodes)
-    return known.impacts;
+  const cached = impactCache.get(instances);
+  if (cached?.topology === topology && cached.services === services && cached.nodes === nodes)
+    return cached.impacts;
   const hasNoData = state.nodes.size > 0 && [...state.nodes.values()].every((node) => !node.reachable);
-  const own = topology.services.flatMap((service) => serviceImpactOf(service, state, hasNoData) ?? []);
-  const impacts = propagateLosses(topology, own);
-  knownImpacts.set(instances, { topology, services, instances, nodes, impacts });
+  const directImpacts = topology.services.flatMap(
+    (service) => serviceImpactOf(service, state, hasNoData) ?? [],
+  );
+  const impacts = propagateLosses(topology, directImpacts);
+  impactCache.set(instances, { topology, services, instances, nodes, impacts });
   return impacts;
 };

@@ -25,10 +25,10 @@ export const forUsers = <T extends { readonly id: CapabilityId }>(
   { capabilities }: Topology,
   states: readonly T[],
 ): readonly T[] => {
-  const users = states.filter(
+  const userFacing = states.filter(
     (state) => !capabilities.some(({ id, forOperators }) => forOperators && id === state.id),
   );
-  return users.length > 0 ? users : states;
+  return userFacing.length > 0 ? userFacing : states;
 };
 
 const inState = (topology: Topology, capabilities: readonly CapabilityState[], wanted: 'lost' | 'degraded') =>
@@ -54,23 +54,30 @@ const unaffectedCapability = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
 ): CapabilityState | undefined => {
-  const works = new Map(capabilities.flatMap((one) => (one.state === 'works' ? [[one.id, one]] : [])));
+  const workingById = new Map(
+    capabilities.flatMap((capability) => (capability.state === 'works' ? [[capability.id, capability]] : [])),
+  );
   // While something is lost, merely degraded capabilities do not influence the choice.
-  const worst = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
-  const worse = capabilities.filter(({ state }) => state === worst);
-  const affectedIds = new Set(worse.map((state) => state.id));
-  const responsible = new Set(worse.map((state) => state.because[0]));
+  const worstStatus = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
+  const affected = capabilities.filter(({ state }) => state === worstStatus);
+  const affectedIds = new Set(affected.map((state) => state.id));
+  const responsibleServices = new Set(affected.map((state) => state.because[0]));
   const involvedServices = topology.services.filter((service) =>
     service.impact.some((row) => row.capabilities.some((id) => affectedIds.has(id))),
   );
-  const ordered = [...involvedServices.filter(({ name }) => responsible.has(name)), ...involvedServices];
+  const ordered = [
+    ...involvedServices.filter(({ name }) => responsibleServices.has(name)),
+    ...involvedServices,
+  ];
   const rows = ordered.flatMap(({ impact }) => impact).filter(({ severity }) => severity === 'works');
-  return rows.flatMap((row) => row.capabilities).flatMap((id) => works.get(id) ?? [])[0];
+  return rows.flatMap((row) => row.capabilities).flatMap((id) => workingById.get(id) ?? [])[0];
 };
 
 /** Says what one more failure would take away; undefined if nothing is at risk. */
 const riskText = (topology: Topology, capabilities: readonly CapabilityState[]): string | undefined => {
-  const causes = capabilities.flatMap((one) => (one.state === 'at-risk' ? one.causes : []));
+  const causes = capabilities.flatMap((capability) =>
+    capability.state === 'at-risk' ? capability.causes : [],
+  );
   const byService = new Map(causes.flatMap(({ service, risk }) => (risk ? [[service, risk]] : [])));
   const risks = [...byService].map(([name, risk]) => ({ ...risk, title: serviceTitle(topology, name) }));
   // Two leaders are not a lack of redundancy, and the headline explains them itself.
@@ -78,8 +85,8 @@ const riskText = (topology: Topology, capabilities: readonly CapabilityState[]):
   const quorums = risks.flatMap(({ kind, title }) => (kind === 'quorum' ? title : []));
   if (quorums.length === 1) return `One more ${quorums[0]} failure loses the quorum.`;
   if (quorums.length > 1) return `One more failure loses the ${sentenceList(quorums, 'or')} quorum.`;
-  const [first, ...others] = risks.filter((risk) => risk.kind === 'last');
-  if (others.length > 0) return `${others.length + 1} services have only one instance left.`;
+  const [first, ...otherRisks] = risks.filter((risk) => risk.kind === 'last');
+  if (otherRisks.length > 0) return `${otherRisks.length + 1} services have only one instance left.`;
   return first && `One more failure stops ${first.title}: only ${first.node} runs it.`;
 };
 
@@ -125,15 +132,15 @@ export const topologyLossText = (
   const [first] = rows;
   const isSingleSentence = rows.every(({ text, severity }) => text === first?.text && severity === 'lost');
   const coversAllLost = lost.every(({ id }) => rows.some((row) => row.capabilities.includes(id)));
-  const isWritten = first !== undefined && rows.some(({ isDerived }) => !isDerived);
-  return isWritten && isSingleSentence && coversAllLost ? `${first.text}.` : undefined;
+  const isDocumented = first !== undefined && rows.some(({ isDerived }) => !isDerived);
+  return isDocumented && isSingleSentence && coversAllLost ? `${first.text}.` : undefined;
 };
 
 /** One sentence per effect. Guessed effects share a last sentence, which begins with "This may mean". */
 export const effectSentences = (effects: readonly Pick<CapabilityState, 'title' | 'isGuess'>[]): string[] => {
   const guessed = effects.flatMap(({ title, isGuess }) => (isGuess ? title : []));
-  const written = effects.flatMap(({ title, isGuess }) => (isGuess ? [] : `${title}.`));
-  return guessed.length === 0 ? written : [...written, `This may mean: ${guessed.join('; ')}.`];
+  const documented = effects.flatMap(({ title, isGuess }) => (isGuess ? [] : `${title}.`));
+  return guessed.length === 0 ? documented : [...documented, `This may mean: ${guessed.join('; ')}.`];
 };
 
 /**
@@ -146,7 +153,7 @@ export const presentEffects = (state: ServiceVerdicts): readonly CapabilityState
     const clients = state.topology.services.filter(
       ({ needs, mayNeed = [] }) =>
         needs.length + mayNeed.length > 0 &&
-        [...needs, ...mayNeed].every((one) => effect.because.includes(one)),
+        [...needs, ...mayNeed].every((name) => effect.because.includes(name)),
     );
     const isContradicted = clients.length > 0 && clients.every(({ name }) => impacts.get(name)?.passesChecks);
     return effect.state === 'lost' && isContradicted ? { ...effect, state: 'unknown' } : effect;
@@ -165,11 +172,11 @@ const effectsOf = (state: ServiceVerdicts, causes: readonly Finding[]): readonly
   );
   const ofCauses = active.filter(({ because }) => because.some((name) => failing.has(name)));
   const ofDependents = active.filter(({ because }) =>
-    because.some((name) => hardClosure(state.topology, name).some((below) => failing.has(below))),
+    because.some((name) => hardClosure(state.topology, name).some((dependency) => failing.has(dependency))),
   );
-  const all = ofCauses.length > 0 ? ofCauses : ofDependents;
-  const lost = all.filter((effect) => effect.state === 'lost');
-  return lost.length > 0 ? lost : all;
+  const effects = ofCauses.length > 0 ? ofCauses : ofDependents;
+  const lost = effects.filter((effect) => effect.state === 'lost');
+  return lost.length > 0 ? lost : effects;
 };
 
 /** The sentence of `usersText` that is a guess, if there is one. */
@@ -184,6 +191,8 @@ export const usersText = (state: ClusterHealth, causes: readonly Finding[]): str
   const effects = effectSentences(effectsOf(state, causes)).join(' ');
   if (effects === '') return text && hasNoUserImpact(state) ? noImpactYetText(text) : text;
   // Without a worse capability, the text only says what one more failure would do.
-  const isWorse = capabilities.some((one) => one.state === 'lost' || one.state === 'degraded');
-  return isWorse ? `${text} ${effects}` : effects;
+  const hasAffectedCapability = capabilities.some(
+    (capability) => capability.state === 'lost' || capability.state === 'degraded',
+  );
+  return hasAffectedCapability ? `${text} ${effects}` : effects;
 };

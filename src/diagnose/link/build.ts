@@ -1,17 +1,18 @@
 /**
  * Builds a finding from a group of equal detections. Any field that the detector did not set is derived from the
- * subjects: their names, the time of the onset, the priority and the sentence. Pure.
+ * subjects: their names, the time of the onset, the priority and the sentence. A detection is what one detector
+ * reports; a finding is the complete record that the screen and the commands read. Pure.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
-import type { ClusterHealth } from '../../model/cluster.ts';
+import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding, FindingRole } from '../../model/finding.ts';
 import { causeId, subjectNode, subjectWord } from '../../model/finding.ts';
 import { instancesAmong, membersOf } from '../../model/lookup.ts';
 import { pick, unanimous } from '../../model/pick.ts';
 import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import type { Detected, Detection, Template } from '../detectors/detector.ts';
+import type { Detected, Detection, SubjectNames, Template } from '../detectors/detector.ts';
 import { recoversAfter } from '../health/blocked.ts';
 import { hasHangingPages } from '../health/front-checks.ts';
 import { asSentence } from '../impact/user-impact.ts';
@@ -40,12 +41,14 @@ const instancesSummary = (
   isDown: boolean,
   { topology }: ClusterHealth,
 ): string => {
-  const [only = '', ...others] = services;
+  const [firstService = '', ...otherServices] = services;
   const opening =
-    others.length === 0 ? `${serviceTitle(topology, only)} is` : `${services.length} services are`;
-  const ownReason = soleCheckReason(reason);
-  if (!isDown && ownReason?.kind === 'slow') return `${opening} slow on ${place}.`;
-  return `${opening} ${isDown ? 'down' : 'degraded'} on ${place}: ${obstacle ?? (shortText(ownReason) || why)}.`;
+    otherServices.length === 0
+      ? `${serviceTitle(topology, firstService)} is`
+      : `${services.length} services are`;
+  const checkReason = soleCheckReason(reason);
+  if (!isDown && checkReason?.kind === 'slow') return `${opening} slow on ${place}.`;
+  return `${opening} ${isDown ? 'down' : 'degraded'} on ${place}: ${obstacle ?? (shortText(checkReason) || why)}.`;
 };
 
 /** The nodes and the services of some detections, in the order of the inventory and of the topology. */
@@ -56,12 +59,12 @@ const scopeOf = (group: readonly Detection[], { inventory, topology }: ClusterHe
     ...subjects.flatMap((subject) => ('service' in subject ? subject.service : [])),
     ...group.flatMap((detection) => detection.services ?? []),
   ]);
-  const known = topology.services.flatMap(({ name }) => (services.has(name) ? name : []));
+  const topologyServices = topology.services.flatMap(({ name }) => (services.has(name) ? name : []));
   return {
     subjects,
     nodes: inventory.nodes.flatMap(({ name }) => (nodes.has(name) ? name : [])),
     // The unit of another account has a name, but no entry in the topology.
-    services: [...new Set([...known, ...services])],
+    services: [...new Set([...topologyServices, ...services])],
   };
 };
 
@@ -73,11 +76,100 @@ const timingOf = (group: readonly Detection[], cluster: ClusterHealth) => {
       ...onsetOf(subject, detection, cluster),
     })),
   );
-  const byNode = [...Map.groupBy(onsets, ({ node }) => node)].flatMap(([node, here]) =>
-    node === undefined ? [] : [[node, earliestOnset(here).changed] as const],
+  const byNode = [...Map.groupBy(onsets, ({ node }) => node)].flatMap(([node, nodeOnsets]) =>
+    node === undefined ? [] : [[node, earliestOnset(nodeOnsets).changed] as const],
   );
   return { ...earliestOnset(onsets), shared: sharedTag(new Map(byNode), cluster.inventory) };
 };
+
+/** What a finding is about, and when it began. */
+type Extent = ReturnType<typeof scopeOf> & ReturnType<typeof timingOf> & Pick<Finding, 'role'>;
+
+/** Names the nodes by their shared tag, such as a rack; undefined if they have none. */
+const taggedNodesText = ({ shared, nodes }: Extent): string | undefined =>
+  shared && taggedNodes(shared, nodes.length);
+
+/** The phrases with which the templates of a detection can refer to its subjects. */
+const subjectNamesOf = (
+  extent: Extent,
+  instances: readonly InstanceState[],
+  causedBy: readonly Finding[],
+  cluster: ClusterHealth,
+): SubjectNames => {
+  const { role, nodes, services } = extent;
+  const [firstService = ''] = services;
+  // "All nodes" means those that run the service, if the finding is about the instances of a single one.
+  const isOneService = role === 'cause' && services.length === 1 && instances.length > 0;
+  const totalNodes = isOneService ? membersOf(cluster, firstService).length : cluster.nodes.size;
+  const tagText = taggedNodesText(extent);
+  const place = tagText ?? onNodes(nodes, totalNodes);
+  const isCountOfNodes = tagText !== undefined || (nodes.length > 1 && nodes.length === totalNodes);
+  const onlyCause = causedBy.length === 1 ? causedBy[0] : undefined;
+  return {
+    nodes: listNodes(nodes),
+    place,
+    subject: isCountOfNodes ? asSentence(place) : place,
+    instances: instances.length > 0 ? instancesText(instances) : '',
+    obstacle: onlyCause?.services.includes(firstService) ? onlyCause.obstacle : undefined,
+  };
+};
+
+const fillTemplate = (template: Template, names: SubjectNames): string =>
+  typeof template === 'string' ? template : template(names);
+
+/** "chainfire on node02", or only the nodes if they are the subjects. */
+const locationText = (detection: Detection, extent: Extent): string => {
+  const unitNames = extent.subjects.flatMap((subject) =>
+    subject.kind === 'node' ? [] : subjectWord(subject),
+  );
+  const unitsText = detection.what ?? listNames([...new Set(unitNames)]);
+  const nodesText = taggedNodesText(extent) ?? listNodes(extent.nodes);
+  return [unitsText, nodesText].filter(Boolean).join(' on ');
+};
+
+/** The fields that explain the problem. An obstacle or a guess is kept only if all detections agree on it. */
+const commonExplanation = (group: readonly Detection[]) => {
+  const [first] = group;
+  const reason = commonReason(group.map((detection) => detection.reason));
+  const withLoggedReason = group.find(({ hasLoggedReason }) => hasLoggedReason);
+  const hasCommonGuess = unanimous(group.map(({ guess }) => guess?.maybe)) !== undefined;
+  return {
+    why: first?.why ?? reasonText(reason),
+    reason,
+    log: withLoggedReason?.log ?? commonLine(group.map(({ log }) => log)),
+    hasLoggedReason: withLoggedReason?.hasLoggedReason,
+    obstacle: unanimous(group.map(({ obstacle }) => obstacle)),
+    guess: hasCommonGuess ? first?.guess : undefined,
+    isUnexplained: group.every(({ isUnexplained }) => isUnexplained),
+    isHarmlessToOthers: group.every(({ isHarmlessToOthers }) => isHarmlessToOthers),
+  };
+};
+
+/** The dependency that has just come back, if all services of a transient cause are still recovering from its loss. */
+const recoveredDependency = (
+  { detector }: Detected,
+  { role, services }: Extent,
+  cluster: ClusterHealth,
+): Finding['after'] =>
+  role === 'cause' && detector.isTransient
+    ? unanimous(services.map((name) => recoversAfter(cluster.services.get(name))))
+    : undefined;
+
+const idOf = (
+  { detector: { kind }, episodeKind }: Detected,
+  { subjects }: Extent,
+  location: string,
+): string =>
+  subjects.length === 0 ? `${kind}:${location}` : causeId({ kind: episodeKind ?? kind, subjects });
+
+const adviceOf = (
+  { advice, adviceReason }: Detection,
+  names: SubjectNames,
+  defaultReason: string,
+): Finding['advice'] =>
+  advice === undefined
+    ? undefined
+    : { text: fillTemplate(advice, names), why: adviceReason ?? defaultReason };
 
 /** Builds the finding of a non-empty group. `causedBy` holds a symptom's causes. The caller fills in `explains`. */
 export const buildFinding = (
@@ -86,63 +178,32 @@ export const buildFinding = (
   cluster: ClusterHealth,
 ): Finding => {
   const first = group[0] as Detected;
-  const { kind, isTransient } = first.detector;
   const role = first.role ?? first.detector.role ?? 'cause';
-  const scope = scopeOf(group, cluster);
-  const { subjects, nodes, services } = scope;
-  const timing = timingOf(group, cluster);
-  const instances = instancesAmong(cluster, subjects);
+  const extent: Extent = { ...scopeOf(group, cluster), ...timingOf(group, cluster), role };
+  const explanation = commonExplanation(group);
+
+  const instances = instancesAmong(cluster, extent.subjects);
   const isDown = role === 'cause' && instances.some(({ verdict }) => verdict === 'down');
   const isReportedDown = isDown && !instances.every(hasHangingPages);
-  const reason = commonReason(group.map((detection) => detection.reason));
-  const explained = group.find(({ hasLoggedReason }) => hasLoggedReason);
-  const why = first.why ?? reasonText(reason);
-  const obstacle = unanimous(group.map((detection) => detection.obstacle));
 
-  const tagged = timing.shared && taggedNodes(timing.shared, nodes.length);
-  // "All nodes" means those that run the service, if the finding is about the instances of a single one.
-  const isOneService = role === 'cause' && services.length === 1 && instances.length > 0;
-  const total = isOneService ? membersOf(cluster, services[0] ?? '').length : cluster.nodes.size;
-  const [onlyCause] = causedBy.length === 1 ? causedBy : [];
-  const place = tagged ?? onNodes(nodes, total);
-  const isCounted = tagged !== undefined || (nodes.length > 1 && nodes.length === total);
-  const names = {
-    nodes: listNodes(nodes),
-    place,
-    subject: isCounted ? asSentence(place) : place,
-    instances: instances.length > 0 ? instancesText(instances) : '',
-    obstacle: onlyCause?.services.includes(services[0] ?? '') ? onlyCause.obstacle : undefined,
-  };
-  const fill = (template: Template): string => (typeof template === 'string' ? template : template(names));
-  const ownNames = subjects.flatMap((subject) => (subject.kind === 'node' ? [] : subjectWord(subject)));
-  const what = first.what ?? listNames([...new Set(ownNames)]);
-  const where = first.where ?? [what, tagged ?? names.nodes].filter(Boolean).join(' on ');
-  const recoveries = isTransient ? services.map((name) => recoversAfter(cluster.services.get(name))) : [];
+  const names = subjectNamesOf(extent, instances, causedBy, cluster);
+  const location = first.where ?? locationText(first, extent);
+  const summary =
+    first.summary ??
+    instancesSummary({ ...explanation, services: extent.services }, names.place, isReportedDown, cluster);
 
   return {
     ...pick(first, 'variant', 'detail', 'impact', 'overridesMatrix', 'evidence', 'rhythm', 'isRestartSeries'),
-    ...scope,
-    ...timing,
-    id: subjects.length === 0 ? `${kind}:${where}` : causeId({ kind: first.episodeKind ?? kind, subjects }),
-    kind,
-    role,
+    ...extent,
+    ...explanation,
+    id: idOf(first, extent, location),
+    kind: first.detector.kind,
     verdict: first.verdict ?? DEFAULTS[role].verdict,
     priority: first.priority ?? (isDown ? 'instance-down' : DEFAULTS[role].priority),
-    summary: fill(
-      first.summary ?? instancesSummary({ services, reason, obstacle, why }, place, isReportedDown, cluster),
-    ),
-    where,
-    why,
-    reason,
-    advice:
-      first.advice === undefined ? undefined : { text: fill(first.advice), why: first.adviceReason ?? why },
-    log: explained?.log ?? commonLine(group.map(({ log }) => log)),
-    hasLoggedReason: explained?.hasLoggedReason,
-    obstacle,
-    guess: unanimous(group.map(({ guess }) => guess?.maybe)) === undefined ? undefined : first.guess,
-    isUnexplained: group.every(({ isUnexplained }) => isUnexplained),
-    isHarmlessToOthers: group.every(({ isHarmlessToOthers }) => isHarmlessToOthers),
-    after: role === 'cause' ? unanimous(recoveries) : undefined,
+    summary: fillTemplate(summary, names),
+    where: location,
+    advice: adviceOf(first, names, explanation.why),
+    after: recoveredDependency(first, extent, cluster),
     explains: [],
     causedBy,
   };

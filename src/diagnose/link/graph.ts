@@ -1,6 +1,6 @@
 /**
  * A causal graph whose edges come from a table of rules. An edge leads from an effect to what explains it, and states
- * its basis. The causes are the roots. Edges are computed only for the vertices that are asked about. Pure.
+ * its basis. The causes are the roots. Edges are computed only for the vertices that are queried. Pure.
  */
 
 import type { Basis } from '../../model/finding.ts';
@@ -30,8 +30,8 @@ export const createGraph = <Vertex, Root extends Vertex>({
   isRoot,
   rootsInCycle,
 }: Definition<Vertex, Root>) => {
-  const roots = new Map<Vertex, readonly Root[]>();
-  const edges = new Map<Vertex, readonly Edge<Vertex>[]>();
+  const rootsByVertex = new Map<Vertex, readonly Root[]>();
+  const edgesByVertex = new Map<Vertex, readonly Edge<Vertex>[]>();
 
   const findEdges = (from: Vertex): readonly Edge<Vertex>[] => {
     for (const { basis, find } of rules) {
@@ -44,23 +44,24 @@ export const createGraph = <Vertex, Root extends Vertex>({
   /** The causes of a vertex, the most important first; empty if no rule explains it. */
   const rootsOf = (vertex: Vertex): readonly Root[] => {
     if (isRoot(vertex)) return [vertex];
-    const known = roots.get(vertex);
-    if (known !== undefined) return known;
-    roots.set(vertex, rootsInCycle(vertex));
-    const outgoing = findEdges(vertex);
-    const found = [...new Set(outgoing.flatMap(({ to }) => rootsOf(to)))];
-    edges.set(vertex, outgoing);
-    roots.set(vertex, found);
-    return found;
+    const cachedRoots = rootsByVertex.get(vertex);
+    if (cachedRoots !== undefined) return cachedRoots;
+    // This provisional entry ends the recursion if the rules lead back to the vertex.
+    rootsByVertex.set(vertex, rootsInCycle(vertex));
+    const outgoingEdges = findEdges(vertex);
+    const vertexRoots = [...new Set(outgoingEdges.flatMap(({ to }) => rootsOf(to)))];
+    edgesByVertex.set(vertex, outgoingEdges);
+    rootsByVertex.set(vertex, vertexRoots);
+    return vertexRoots;
   };
 
-  /** The edges that lead towards each root, among those of the vertices that were asked about so far. */
+  /** The edges that lead towards each root, among those of the vertices that were queried so far. */
   const edgesByRoot = (): ReadonlyMap<Root, readonly Edge<Vertex>[]> => {
-    const pairs = [...edges.values()]
+    const pairs = [...edgesByVertex.values()]
       .flat()
       .flatMap((edge) => rootsOf(edge.to).map((root) => ({ root, edge })));
     return new Map(
-      groupsOf(pairs, ({ root }) => root).map((same) => [same[0].root, same.map(({ edge }) => edge)]),
+      groupsOf(pairs, ({ root }) => root).map((group) => [group[0].root, group.map(({ edge }) => edge)]),
     );
   };
 

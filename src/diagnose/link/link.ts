@@ -1,6 +1,9 @@
 /**
- * Links symptoms to their causes, and turns detections into findings. Afterwards, each failing instance is either a
- * subject of one cause or explained by one, and each symptom lists its causes. Pure.
+ * Turns detections (what the detectors report) into findings (what the operator sees). The causal graph of `rules.ts`
+ * traces each failing instance and each symptom to its roots, which are the detections that explain it. Those roots
+ * become the causes. Afterwards, each failing instance is either a subject of one cause or explained by one, and each
+ * symptom lists its causes. The graph compares detections by identity, so the maps here use the original objects as
+ * keys, and never a copy. Pure.
  */
 
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
@@ -26,18 +29,18 @@ import { causalGraph, subjectOfVertex } from './rules.ts';
 import { withSuspects } from './suspects.ts';
 
 /** Adds the log line, obstacle and guess that the detector's `inspect` finds, where all subjects agree on them. */
-const inspected = (detection: Detected, cluster: ClusterHealth): Detected => {
+const withLogEvidence = (detection: Detected, cluster: ClusterHealth): Detected => {
   const { inspect } = detection.detector;
   if (inspect === undefined) return detection;
   const results = detection.subjects.map((subject) => inspect(subject, cluster));
-  const sampled = commonLine(results.map(({ log }) => log));
+  const commonLog = commonLine(results.map(({ log }) => log));
   const explanation = detection.isUnexplained
-    ? explanationOf(instancesAmong(cluster, detection.subjects), sampled, cluster)
+    ? explanationOf(instancesAmong(cluster, detection.subjects), commonLog, cluster)
     : undefined;
   return {
     ...detection,
     ...(explanation && { hasLoggedReason: true }),
-    log: explanation ?? sampled,
+    log: explanation ?? commonLog,
     obstacle: detection.obstacle ?? unanimous(results.map(({ obstacle }) => obstacle)),
     guess: unanimous(results.map(({ guess }) => guess?.maybe)) === undefined ? undefined : results[0]?.guess,
   };
@@ -48,16 +51,16 @@ const isInMaintenance = (finding: Finding, cluster: ClusterHealth): boolean => {
   const { kind, subjects, services, explains, causesOutage, causedBy } = finding;
   if (cluster.facts.maintenance.size === 0) return false;
   if (causedBy.length > 0) return causedBy.every(({ inMaintenance }) => inMaintenance);
-  const isJob =
+  const isSystemUnitOrJob =
     services.length > 0 && services.every((name) => isSystemOrJob(serviceByName(cluster.topology, name)));
-  const broken = explainedBy(finding, cluster).filter(
+  const brokenInstances = explainedBy(finding, cluster).filter(
     ({ verdict, unit }) => verdict === 'down' || (unit && isFailing(unit)),
   );
   return (
     subjects.length > 0 &&
-    (!causesOutage || (isJob && explains.length === 0)) &&
+    (!causesOutage || (isSystemUnitOrJob && explains.length === 0)) &&
     subjects.every((subject) => maintenanceFor(cluster, subject, kind)) &&
-    broken.every((instance) => maintenanceFor(cluster, instanceSubject(instance)))
+    brokenInstances.every((instance) => maintenanceFor(cluster, instanceSubject(instance)))
   );
 };
 
@@ -74,7 +77,7 @@ type ServiceSymptom = {
 /** Adds a cause's effects to its finding: the instances that it explains, and whether it causes an outage. */
 const withEffects = (
   { finding, sources }: Cause,
-  explained: readonly InstanceState[],
+  explainedInstances: readonly InstanceState[],
   symptoms: readonly ServiceSymptom[],
   cluster: ClusterHealth,
 ): Finding => {
@@ -93,11 +96,12 @@ const withEffects = (
     verdict: isDown ? 'down' : finding.verdict,
     priority: isSoleCause && sources[0]?.mayBeLocal ? 'doubtful-outage' : finding.priority,
     causesOutage: outages.length > 0,
-    explains: explained.flatMap(({ id }) => (subjects.has(id) ? [] : id)),
+    explains: explainedInstances.flatMap(({ id }) => (subjects.has(id) ? [] : id)),
   };
 };
 
 const isCause = ({ detector, role }: Detected): boolean => (role ?? detector.role ?? 'cause') === 'cause';
+/** Whether the detection sums up the episodes of a recurring fault, instead of reporting a present one. */
 const isEpisodic = (one: Detected): boolean => one.episodeKind !== undefined && !one.isRestartSeries;
 
 const serviceSymptomOf = (
@@ -110,28 +114,43 @@ const serviceSymptomOf = (
   return service ? { symptom, service, causes: graph.rootsOf(symptom) } : [];
 };
 
-/** Merges the detections that count into causes. Each keeps only the subjects that no other cause explains. */
+/** A copy without the subjects that another cause explains; undefined if no subject remains. */
+const withoutExplainedSubjects = (
+  detection: Detected,
+  graph: CausalGraph,
+  cluster: ClusterHealth,
+): Detected | undefined => {
+  const hasOtherCause = (instance: InstanceState): boolean => {
+    if (detection.isRestartSeries) return false;
+    if (!detection.isUnexplained && !needsCause(instance, cluster)) return false;
+    const [mainRoot] = graph.rootsOf(instance);
+    return mainRoot !== undefined && mainRoot !== detection;
+  };
+  const subjects = detection.subjects.filter(
+    (subject) => !instancesAmong(cluster, [subject]).some(hasOtherCause),
+  );
+  return subjects.length > 0 ? { ...detection, subjects } : undefined;
+};
+
+/** Merges detections into causes. The detection of a candidate detector counts only if it is one of the `roots`. */
 const presentCauses = (
   detections: readonly Detected[],
   roots: ReadonlySet<Detected>,
   graph: CausalGraph,
   cluster: ClusterHealth,
 ): readonly Cause[] => {
-  const sourceOf = new Map<Detected, Detected>();
-  for (const source of detections.filter((one) => !one.detector.isCandidate || roots.has(one))) {
-    const hasOtherCause = (instance: InstanceState): boolean =>
-      !source.isRestartSeries &&
-      (source.isUnexplained || needsCause(instance, cluster)) &&
-      (graph.rootsOf(instance)[0] ?? source) !== source;
-    const subjects = source.subjects.filter(
-      (subject) => !instancesAmong(cluster, [subject]).some(hasOtherCause),
-    );
-    if (subjects.length > 0) sourceOf.set(inspected({ ...source, subjects }, cluster), source);
-    else if (roots.has(source)) sourceOf.set(inspected(source, cluster), source);
+  const originalByCopy = new Map<Detected, Detected>();
+  for (const original of detections) {
+    const isRoot = roots.has(original);
+    if (original.detector.isCandidate && !isRoot) continue;
+    const copy = withoutExplainedSubjects(original, graph, cluster);
+    // A root explains some failure, so it stays even if all its subjects have other causes.
+    if (copy !== undefined || isRoot)
+      originalByCopy.set(withLogEvidence(copy ?? original, cluster), original);
   }
-  return mergeAlike([...sourceOf.keys()], cluster).map((group) => ({
+  return mergeAlike([...originalByCopy.keys()], cluster).map((group) => ({
     finding: buildFinding(group, [], cluster),
-    sources: group.flatMap((one) => sourceOf.get(one) ?? []),
+    sources: group.flatMap((copy) => originalByCopy.get(copy) ?? []),
   }));
 };
 
@@ -151,64 +170,105 @@ const asAnomaly = ({ priority: _priority, impact: _impact, ...detection }: Detec
 /** Completes each cause with what it explains, and returns the findings by the detections that they were made from. */
 const completeCauses = (
   causes: readonly Cause[],
-  failing: readonly InstanceState[],
+  failingInstances: readonly InstanceState[],
   symptoms: readonly ServiceSymptom[],
   { graph, cluster }: { readonly graph: CausalGraph; readonly cluster: ClusterHealth },
 ): ReadonlyMap<Detected, Finding> => {
-  const failingByRoot = Map.groupBy(failing, (instance) => graph.rootsOf(instance)[0]);
+  const failingByRoot = Map.groupBy(failingInstances, (instance) => graph.rootsOf(instance)[0]);
   const edgesByRoot = graph.edgesByRoot();
-  const completed = causes.map((cause) => {
-    const explained = cause.sources.flatMap((source) => failingByRoot.get(source) ?? []);
+  const causesWithEffects = causes.map((cause) => {
+    const explainedInstances = cause.sources.flatMap((source) => failingByRoot.get(source) ?? []);
     const edges = cause.sources.flatMap((source) => edgesByRoot.get(source) ?? []).flatMap(causalEdgeOf);
     return {
       ...cause,
-      finding: withMaintenance({ ...withEffects(cause, explained, symptoms, cluster), edges }, cluster),
+      finding: withMaintenance(
+        { ...withEffects(cause, explainedInstances, symptoms, cluster), edges },
+        cluster,
+      ),
     };
   });
-  const findings = completed.map(({ finding }) => finding);
+  const findings = causesWithEffects.map(({ finding }) => finding);
   return new Map(
-    completed.flatMap(({ finding, sources }) => {
-      const whole = withSuspects(finding, findings, cluster);
-      return sources.map((source) => [source, whole]);
+    causesWithEffects.flatMap(({ finding, sources }) => {
+      const finalFinding = withSuspects(finding, findings, cluster);
+      return sources.map((source) => [source, finalFinding]);
     }),
   );
 };
 
+const harmlessDelays = (cluster: ClusterHealth) => delaysOf(cluster).filter(({ isHarmful }) => !isHarmful);
+
+/** The detections that explain a failing instance, a symptom, or slowness from which clients suffer. */
+const rootsOfHarm = (
+  failures: readonly Vertex[],
+  graph: CausalGraph,
+  cluster: ClusterHealth,
+): ReadonlySet<Detected> => {
+  const slowInstances = delaysOf(cluster)
+    .filter(({ isHarmful, instance }) => isHarmful && instance.verdict === 'ok')
+    .map(({ instance }) => instance);
+  // Clients that give up may only be ending a long poll. They count as harmed if a proven limit explains the wait.
+  const provenLimits = harmlessDelays(cluster)
+    .filter(({ source }) => source === 'abandoned')
+    .flatMap(({ instance }) => graph.rootsOf(instance))
+    .filter(({ obstacle }) => obstacle !== undefined);
+  return new Set([...failures, ...slowInstances, ...provenLimits].flatMap(graph.rootsOf));
+};
+
+/** The waits and limits that explain only harmless slowness, as anomalies. */
+const slownessAnomalies = (
+  harmfulRoots: ReadonlySet<Detected>,
+  graph: CausalGraph,
+  cluster: ClusterHealth,
+): readonly Detected[] => {
+  const roots = new Set(harmlessDelays(cluster).flatMap(({ instance }) => graph.rootsOf(instance)));
+  return [...roots]
+    .filter((root) => root.detector.delaysCallers && !harmfulRoots.has(root))
+    .map((root) => asAnomaly(withLogEvidence(root, cluster)));
+};
+
+/** The causes of a group of equal symptoms, the oldest first. */
+const causesOfGroup = (
+  group: readonly Detected[],
+  causeByRoot: ReadonlyMap<Detected, Finding>,
+  graph: CausalGraph,
+): readonly Finding[] => {
+  const causes = new Set(group.flatMap(graph.rootsOf).flatMap((root) => causeByRoot.get(root) ?? []));
+  // Failing user requests must raise an alarm even during maintenance, so they are not linked to such a cause.
+  const measuresUsers = group[0]?.detector.measuresUsers;
+  return [...causes]
+    .filter(({ inMaintenance }) => !(inMaintenance && measuresUsers))
+    .toSorted((a, b) => a.changed.fromMs - b.changed.fromMs);
+};
+
 /** All findings, not yet ranked. `detections` are in the order of their detectors. */
 export const linkSymptoms = (detections: readonly Detected[], cluster: ClusterHealth): readonly Finding[] => {
-  const faults = detections.filter((one) => isCause(one) && !isEpisodic(one));
-  const effects = detections.filter((one) => !isCause(one));
-  const graph = causalGraph(faults, cluster);
-
-  const failing = [...cluster.instances.values()].filter((instance) => needsCause(instance, cluster));
-  const { harmful = [], unusual = [] } = Object.groupBy(delaysOf(cluster), ({ isHarmful }) =>
-    isHarmful ? 'harmful' : 'unusual',
+  const possibleCauses = detections.filter((one) => isCause(one) && !isEpisodic(one));
+  // Warnings, anomalies and notices are treated like symptoms here.
+  const symptoms = detections.filter((one) => !isCause(one));
+  const failingInstances = [...cluster.instances.values()].filter((instance) =>
+    needsCause(instance, cluster),
   );
-  const slow = harmful.flatMap(({ instance }) => (instance.verdict === 'ok' ? instance : []));
-  // Clients that give up may be those of a long poll, but not if a limit explains them.
-  const confirmed = unusual
-    .flatMap(({ instance, source }) => (source === 'abandoned' ? graph.rootsOf(instance) : []))
-    .filter(({ obstacle }) => obstacle !== undefined);
-  const roots = new Set([...failing, ...effects, ...slow, ...confirmed].flatMap(graph.rootsOf));
-  const anomalies = [...new Set(unusual.flatMap(({ instance }) => graph.rootsOf(instance)))]
-    .filter((root) => root.detector.delaysCallers && !roots.has(root))
-    .map((root) => asAnomaly(inspected(root, cluster)));
 
-  const joined = joinEpisodes(
-    presentCauses(faults, roots, graph, cluster),
+  // 1. Trace everything that fails or is slow to the detections that explain it.
+  const graph = causalGraph(possibleCauses, cluster);
+  const roots = rootsOfHarm([...failingInstances, ...symptoms], graph, cluster);
+  const anomalies = slownessAnomalies(roots, graph, cluster);
+
+  // 2. Build the findings of the causes, and record what each of them explains.
+  const causes = joinEpisodes(
+    presentCauses(possibleCauses, roots, graph, cluster),
     detections.filter(isEpisodic),
     cluster,
   );
-  const symptoms = effects.flatMap((effect) => serviceSymptomOf(effect, graph, cluster));
-  const causeOfRoot = completeCauses(joined, failing, symptoms, { graph, cluster });
-  const causes = [...new Set(causeOfRoot.values())];
+  const serviceSymptoms = symptoms.flatMap((symptom) => serviceSymptomOf(symptom, graph, cluster));
+  const causeByRoot = completeCauses(causes, failingInstances, serviceSymptoms, { graph, cluster });
+  const causeFindings = [...new Set(causeByRoot.values())];
 
-  const others = mergeAlike([...anomalies, ...effects], cluster).map((group) => {
-    const causedBy = [...new Set(group.flatMap(graph.rootsOf).flatMap((root) => causeOfRoot.get(root) ?? []))]
-      // Maintenance does not excuse what users get.
-      .filter(({ inMaintenance }) => !(inMaintenance && group[0]?.detector.measuresUsers))
-      .toSorted((a, b) => a.changed.fromMs - b.changed.fromMs);
-    return withSuspects(withMaintenance(buildFinding(group, causedBy, cluster), cluster), causes, cluster);
+  // 3. Build the other findings, each with its causes.
+  const symptomFindings = mergeAlike([...anomalies, ...symptoms], cluster).map((group) => {
+    const finding = buildFinding(group, causesOfGroup(group, causeByRoot, graph), cluster);
+    return withSuspects(withMaintenance(finding, cluster), causeFindings, cluster);
   });
-  return [...others, ...causes];
+  return [...symptomFindings, ...causeFindings];
 };

@@ -31,7 +31,7 @@ const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolea
     checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
 
 /** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
-const awaitsOthers = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+const awaitsPeerPolls = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isWithoutPeers(instance);
 
 /** The members whose failure keeps a service from working; empty if none can be named. */
@@ -43,21 +43,21 @@ export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readon
   if (leaders.length > 0 && quorum?.standing !== 'lost')
     return members.filter(({ node }) => leaders.includes(node));
   if (quorum === undefined) {
-    const unavailable = members.filter(
+    const unavailableMembers = members.filter(
       ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isOutOfReach(cluster, node),
     );
-    return unavailable.length > 0 ? unavailable : members.filter(isUnhealthy);
+    return unavailableMembers.length > 0 ? unavailableMembers : members.filter(isUnhealthy);
   }
   const voters = members.filter(isVoter);
   const notVoting = voters.filter((member) => givesNoVote(member, cluster));
   // A member that only reports the lack of a quorum is not to blame if the silent members explain that lack.
-  const silent = notVoting.filter((member) => !isWithoutPeers(member));
-  if (voters.length - silent.length < quorum.needed) return silent;
+  const silentVoters = notVoting.filter((member) => !isWithoutPeers(member));
+  if (voters.length - silentVoters.length < quorum.needed) return silentVoters;
   if (notVoting.length > 0) return notVoting;
   // All members answer. If some have just restarted, the leader was among them, and an election will follow.
-  const leaderless = voters.filter((member) => !leadsOrFollows(member) || reportsRefusal(member));
-  const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
-  return starting.length > 0 ? starting : leaderless.filter(isUnhealthy);
+  const leaderlessVoters = voters.filter((member) => !leadsOrFollows(member) || reportsRefusal(member));
+  const startingVoters = leaderlessVoters.filter(({ verdict }) => verdict === 'starting');
+  return startingVoters.length > 0 ? startingVoters : leaderlessVoters.filter(isUnhealthy);
 };
 
 /** The member fails only because too few other members are there to elect a leader. */
@@ -67,8 +67,8 @@ export const lacksPartners = (
   cluster: ClusterHealth,
 ): boolean => {
   if (instance.verdict !== 'degraded') return false;
-  const isCutOff = quorum.standing === 'lost' && isWithoutPeers(instance);
-  if (!isCutOff && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
+  const isIsolated = quorum.standing === 'lost' && isWithoutPeers(instance);
+  if (!isIsolated && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
   return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
 };
 
@@ -79,11 +79,16 @@ export const mostCommon = (
 ): Detected | undefined => {
   const topicOf = ({ subjects: [subject], detector }: Detected): string =>
     subject === undefined || subject.kind === 'node' ? detector.kind : subjectWord(subject);
-  const found = causes.filter((cause) => cause !== undefined);
-  const groups = [...Map.groupBy(found, topicOf)];
-  return groups.toSorted(
-    ([one, a], [other, b]) => b.length - a.length || Number(other === service) - Number(one === service),
-  )[0]?.[1][0];
+  const knownCauses = causes.filter((cause) => cause !== undefined);
+  const groups = [...Map.groupBy(knownCauses, topicOf)].map(([topic, group]) => ({
+    first: group[0],
+    size: group.length,
+    isOfService: topic === service,
+  }));
+  const [largest] = groups.toSorted(
+    (a, b) => b.size - a.size || Number(b.isOfService) - Number(a.isOfService),
+  );
+  return largest?.first;
 };
 
 /** Whether the instance fails, or a fault keeps it from being checked. */
@@ -92,5 +97,5 @@ export const needsCause = (instance: InstanceState, cluster: ClusterHealth): boo
   const isFirstPoll = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
   const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
   const isFailing = isUnhealthy(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
-  return isFailing && !(isFirstPoll && awaitsOthers(instance, cluster));
+  return isFailing && !(isFirstPoll && awaitsPeerPolls(instance, cluster));
 };

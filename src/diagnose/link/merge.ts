@@ -29,21 +29,30 @@ const exitCodeOf = ({ reason }: Detection): number | 'oom' | undefined => {
   return ranOutOfMemory(reason.end) ? 'oom' : reason.end.exitCode || undefined;
 };
 
-type Item = { readonly detection: Detected; readonly instance: InstanceState; readonly kind: string };
+type InstanceDetection = {
+  readonly detection: Detected;
+  readonly instance: InstanceState;
+  readonly kind: string;
+};
 
 /** Splits the items of one kind and service by reason or exit code. An unknown code equals the first known one. */
-const byValues = (items: readonly Item[]): readonly (readonly Item[])[] => {
-  const [usualCode] = items.flatMap(({ detection }) => exitCodeOf(detection) ?? []);
-  const valuesOf = ({ detection, instance }: Item) =>
-    instance.verdict === 'degraded' ? reasonKey(detection) : (exitCodeOf(detection) ?? usualCode);
-  return groupsOf(items, valuesOf);
+const splitByReason = (items: readonly InstanceDetection[]): readonly (readonly InstanceDetection[])[] => {
+  const [firstKnownCode] = items.flatMap(({ detection }) => exitCodeOf(detection) ?? []);
+  const keyOf = ({ detection, instance }: InstanceDetection) =>
+    instance.verdict === 'degraded' ? reasonKey(detection) : (exitCodeOf(detection) ?? firstKnownCode);
+  return groupsOf(items, keyOf);
 };
 
 /** Splits the items wherever more than `TOGETHER_MS` passed between two failures. Each group keeps the items' order. */
-const byTime = (items: readonly Item[], cluster: ClusterHealth): readonly (readonly Item[])[] => {
+const splitByTime = (
+  items: readonly InstanceDetection[],
+  cluster: ClusterHealth,
+): readonly (readonly InstanceDetection[])[] => {
   const times = items.map(({ detection }) => onsetOf(detection.subjects[0], detection, cluster).changed.toMs);
-  const sorted = times.toSorted((a, b) => a - b);
-  const groupStarts = sorted.filter((ms, index) => ms - (sorted[index - 1] ?? -Infinity) > TOGETHER_MS);
+  const sortedTimes = times.toSorted((a, b) => a - b);
+  const groupStarts = sortedTimes.filter(
+    (ms, index) => ms - (sortedTimes[index - 1] ?? -Infinity) > TOGETHER_MS,
+  );
   return groupsOf(items, (_, index) => groupStarts.findLast((ms) => ms <= (times[index] ?? 0)));
 };
 
@@ -52,20 +61,22 @@ export const mergeAlike = (
   detections: readonly Detected[],
   cluster: ClusterHealth,
 ): readonly (readonly Detected[])[] => {
-  const items = detections.flatMap((detection): Item | [] => {
+  const items = detections.flatMap((detection): InstanceDetection | [] => {
     const [instance] = detection.detector.isPerInstance ? instancesAmong(cluster, detection.subjects) : [];
     return instance ? { detection, instance, kind: `${detection.detector.kind} ${detection.variant}` } : [];
   });
-  const byService = groupsOf(items, ({ kind, instance }) => `${kind} ${instance.service}`).flatMap(byValues);
-  const alone = byService.flatMap((group) => (group.length === 1 ? group : []));
-  const byNode = groupsOf(alone, ({ kind, detection, instance: { node, verdict, service } }) => {
+  const byService = groupsOf(items, ({ kind, instance }) => `${kind} ${instance.service}`).flatMap(
+    splitByReason,
+  );
+  const ungroupedItems = byService.flatMap((group) => (group.length === 1 ? group : []));
+  const byNode = groupsOf(ungroupedItems, ({ kind, detection, instance: { node, verdict, service } }) => {
     const isJob = isSystemOrJob(serviceByName(cluster.topology, service));
     return [kind, node, verdict, isJob, reasonKey(detection), templateOf(detection.log ?? '')].join('\n');
   });
   const groups = [
     ...byService.filter((group) => group.length > 1),
-    ...byNode.flatMap((group) => byTime(group, cluster)),
+    ...byNode.flatMap((group) => splitByTime(group, cluster)),
   ].map((group) => group.map(({ detection }) => detection));
-  const groupOf = new Map(groups.flatMap((group) => group.map((detection) => [detection, group])));
-  return [...new Set(detections.map((detection) => groupOf.get(detection) ?? [detection]))];
+  const groupByDetection = new Map(groups.flatMap((group) => group.map((detection) => [detection, group])));
+  return [...new Set(detections.map((detection) => groupByDetection.get(detection) ?? [detection]))];
 };

@@ -23,7 +23,7 @@ import { mayLackPartner } from '../health/diagnostics.ts';
 export type Onset = Pick<Finding, 'sinceMs' | 'changed' | 'isOlder'>;
 
 /** When the newest run of failures began; undefined while the check does not fail. */
-const failureChange = (
+const failureOnset = (
   { failuresInRow, firstFailure, lastOk }: CheckFacts,
   startedAtMs: number,
 ): ChangeInterval | undefined =>
@@ -32,18 +32,18 @@ const failureChange = (
     : { fromMs: Math.min(lastOk?.atMs ?? startedAtMs, firstFailure.atMs), toMs: firstFailure.atMs };
 
 /** When the check's newest run of slow answers began. */
-const slowChange = (facts: CheckFacts): ChangeInterval | undefined => {
+const slownessOnset = (facts: CheckFacts): ChangeInterval | undefined => {
   const { history } = facts;
-  const last = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
-  const [before, first] = [history[last], history[last + 1]];
-  return first && { fromMs: before?.atMs ?? first.atMs, toMs: first.atMs };
+  const lastNormalIndex = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
+  const [lastNormal, firstSlow] = [history[lastNormalIndex], history[lastNormalIndex + 1]];
+  return firstSlow && { fromMs: lastNormal?.atMs ?? firstSlow.atMs, toMs: firstSlow.atMs };
 };
 
-const checkChanges = (instance: InstanceState, { facts }: ClusterHealth): readonly ChangeInterval[] =>
+const checkOnsets = (instance: InstanceState, { facts }: ClusterHealth): readonly ChangeInterval[] =>
   instance.checks.flatMap(({ id, reason }) => {
     const check = facts.checks.get(id);
     if (check === undefined) return [];
-    return (reason?.kind === 'slow' ? slowChange(check) : failureChange(check, facts.startedAtMs)) ?? [];
+    return (reason?.kind === 'slow' ? slownessOnset(check) : failureOnset(check, facts.startedAtMs)) ?? [];
   });
 
 const earliestChange = (changes: readonly ChangeInterval[]): ChangeInterval => ({
@@ -58,26 +58,36 @@ export const earliestOnset = (onsets: readonly Onset[]): Onset => ({
 });
 
 /** A change that only a verdict shows began at most one poll interval before that verdict. */
-const seenAt = (sinceMs: number, intervalMs: number): Onset => ({
+const onsetBeforeVerdict = (sinceMs: number, intervalMs: number): Onset => ({
   sinceMs,
   changed: { fromMs: sinceMs - intervalMs, toMs: sinceMs },
 });
 
 const instanceOnset = (instance: InstanceState, cluster: ClusterHealth): Onset => {
   // The last good answer of a secondary check may be old, so it dates only a fault that no main check shows.
-  const main = instance.checks.filter(({ id }) => !cluster.facts.checks.get(id)?.target.spec.isSecondary);
-  const checks = main.some(({ verdict }) => verdict !== 'ok') ? main : instance.checks;
-  const onset = seenAt(unhealthySince(instance), slowestMs(checks, cluster.facts, cluster.options));
-  const changes = checkChanges({ ...instance, checks }, cluster);
+  const mainChecks = instance.checks.filter(
+    ({ id }) => !cluster.facts.checks.get(id)?.target.spec.isSecondary,
+  );
+  const checks = mainChecks.some(({ verdict }) => verdict !== 'ok') ? mainChecks : instance.checks;
+  const onset = onsetBeforeVerdict(
+    unhealthySince(instance),
+    slowestMs(checks, cluster.facts, cluster.options),
+  );
+  const changes = checkOnsets({ ...instance, checks }, cluster);
   return changes.length === 0 ? onset : { ...onset, changed: earliestChange(changes) };
 };
 
 /** A node fails in one event, after the last good poll of any of its checks. An earlier failure there is another event. */
-const nodeOnset = (name: NodeName, affected: readonly InstanceState[], cluster: ClusterHealth): Onset => {
+const nodeOnset = (
+  name: NodeName,
+  affectedInstances: readonly InstanceState[],
+  cluster: ClusterHealth,
+): Onset => {
   const { reachable, sinceMs = cluster.atMs } = cluster.nodes.get(name) ?? {};
-  const firstMs = reachable && affected.length > 0 ? Math.min(...affected.map(unhealthySince)) : sinceMs;
-  const changes = affected.flatMap((instance) => checkChanges(instance, cluster));
-  if (changes.length === 0) return seenAt(firstMs, cluster.options.intervalMs);
+  const firstMs =
+    reachable && affectedInstances.length > 0 ? Math.min(...affectedInstances.map(unhealthySince)) : sinceMs;
+  const changes = affectedInstances.flatMap((instance) => checkOnsets(instance, cluster));
+  if (changes.length === 0) return onsetBeforeVerdict(firstMs, cluster.options.intervalMs);
   const fromMs = Math.max(...changes.map((change) => change.fromMs));
   const toMs = Math.min(...changes.flatMap((change) => (change.toMs < fromMs ? [] : change.toMs)));
   return { sinceMs: firstMs, changed: { fromMs, toMs } };
@@ -86,23 +96,23 @@ const nodeOnset = (name: NodeName, affected: readonly InstanceState[], cluster: 
 /** The onset of the subject's problem, as observed by the polls. */
 const observedOnset = (subject: Subject, detection: Detection, cluster: ClusterHealth): Onset => {
   if (subject.kind === 'node') {
-    const affected = [
+    const affectedInstances = [
       ...(detection.covers ?? []),
       ...(detection.coversUnexplained ?? []),
       ...(detection.disconnects ? suspectInstances(cluster).filter(mayLackPartner) : []),
     ];
-    const onNode = affected.filter(({ node }) => node === subject.node);
+    const onNode = affectedInstances.filter(({ node }) => node === subject.node);
     return nodeOnset(subject.node, onNode, cluster);
   }
   const [instance] = instancesAmong(cluster, [subject]);
   if (instance !== undefined) return instanceOnset(instance, cluster);
   const state =
     subject.kind === 'service' ? cluster.services.get(subject.service) : subjectStep(cluster, subject);
-  return seenAt(state?.sinceMs ?? cluster.atMs, cluster.options.intervalMs);
+  return onsetBeforeVerdict(state?.sinceMs ?? cluster.atMs, cluster.options.intervalMs);
 };
 
 /** When systemd recorded the end of the subject's unit, by this host's clock; undefined unless the subject is down. */
-const stoppedAt = (subject: Subject, cluster: ClusterHealth): number | undefined => {
+const stopTimeMs = (subject: Subject, cluster: ClusterHealth): number | undefined => {
   const isDown = instancesAmong(cluster, [subject]).every(({ verdict }) => verdict === 'down');
   const unit = isDown ? subjectUnit(cluster, subject) : undefined;
   if (unit === undefined || isUp(unit) || subject.kind === 'service') return undefined;
@@ -119,10 +129,10 @@ export const onsetOf = (
 ): Onset => {
   const { facts, options } = cluster;
   if (subject === undefined || detection.sinceMs !== undefined) {
-    const onset = seenAt(detection.sinceMs ?? facts.startedAtMs, options.intervalMs);
+    const onset = onsetBeforeVerdict(detection.sinceMs ?? facts.startedAtMs, options.intervalMs);
     return { ...onset, changed: detection.changed ?? onset.changed, isOlder: detection.isOlder };
   }
-  const recordedMs = detection.brokeAtMs ?? stoppedAt(subject, cluster);
+  const recordedMs = detection.brokeAtMs ?? stopTimeMs(subject, cluster);
   if (recordedMs === undefined || recordedMs >= facts.startedAtMs)
     return observedOnset(subject, detection, cluster);
   const changed = { fromMs: recordedMs - UNCERTAIN_MS, toMs: recordedMs + UNCERTAIN_MS };
@@ -145,16 +155,16 @@ export const sharedTag = (
   const withinMs =
     Math.max(...changes.map(({ toMs }) => toMs)) - Math.min(...changes.map(({ fromMs }) => fromMs));
   if (withinMs > TOGETHER_MS) return undefined;
-  const tagged = Map.groupBy(
-    inventory.nodes.flatMap(({ name, tags }) => tags.map((tag) => ({ name, tag }))),
-    ({ tag }) => tag,
-  );
-  const [closest] = [...tagged]
+  const tagAssignments = inventory.nodes.flatMap(({ name, tags }) => tags.map((tag) => ({ name, tag })));
+  const [narrowest] = [...Map.groupBy(tagAssignments, ({ tag }) => tag)]
+    .map(([tag, members]) => ({
+      tag,
+      nodeCount: members.length,
+      affectedCount: members.filter(({ name }) => nodes.has(name)).length,
+    }))
     .filter(
-      ([, found]) =>
-        found.length < inventory.nodes.length &&
-        found.filter(({ name }) => nodes.has(name)).length === nodes.size,
+      ({ nodeCount, affectedCount }) => nodeCount < inventory.nodes.length && affectedCount === nodes.size,
     )
-    .toSorted(([, a], [, b]) => a.length - b.length);
-  return closest && { tag: closest[0], all: closest[1].length === nodes.size, withinMs };
+    .toSorted((a, b) => a.nodeCount - b.nodeCount);
+  return narrowest && { tag: narrowest.tag, all: narrowest.nodeCount === nodes.size, withinMs };
 };

@@ -17,28 +17,28 @@ const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): b
 export type Cause = { readonly finding: Finding; readonly sources: readonly Detected[] };
 
 /**
- * Gives each present cause the id and the `rhythm` (count and times) of the recurring fault of which it is an episode.
+ * Gives each present cause the id and the episode counts of the recurring fault of which it is an episode.
  * A recurring fault that is between two episodes becomes a cause itself, unless its subjects have another problem.
  */
 export const joinEpisodes = (
-  present: readonly Cause[],
+  presentCauses: readonly Cause[],
   recurring: readonly Detected[],
   cluster: ClusterHealth,
 ) => {
-  const causes = [...present];
+  const causes = [...presentCauses];
   for (const detection of recurring) {
     const series = buildFinding([detection], [], cluster);
-    const sameId = causes.find(({ finding }) => finding.id === series.id);
+    const causeWithSameId = causes.find(({ finding }) => finding.id === series.id);
     const episode =
-      sameId ??
+      causeWithSameId ??
       causes.find(
         ({ finding }) => !finding.rhythm && isEpisodeOf(series, detection.episodeKind ?? '', finding),
       );
     if (episode !== undefined) {
       const { finding, sources } = episode;
       const { sinceMs, changed } = series.sinceMs < finding.changed.fromMs ? series : finding;
-      const joined = { ...finding, id: series.id, rhythm: series.rhythm, sinceMs, changed };
-      causes[causes.indexOf(episode)] = { finding: joined, sources };
+      const joinedFinding = { ...finding, id: series.id, rhythm: series.rhythm, sinceMs, changed };
+      causes[causes.indexOf(episode)] = { finding: joinedFinding, sources };
       continue;
     }
     const hasOtherProblem =
@@ -51,13 +51,13 @@ export const joinEpisodes = (
 };
 
 /**
- * Whether `one` is merely a sign of `other`: `one` is transient, such as a failing check, and `other` is a definite
+ * Whether `sign` is merely a sign of `fault`: `sign` is transient, such as a failing check, and `fault` is a definite
  * fault that shares a service and a node with it.
  */
-export const isPartOf = (one: FaultScope, other: FaultScope): boolean =>
-  detectorOf(one).isTransient === true &&
-  detectorOf(other).isTransient !== true &&
-  one.services.some((name) => other.services.includes(name)) &&
-  one.nodes.some((name) => other.nodes.includes(name));
+export const isPartOf = (sign: FaultScope, fault: FaultScope): boolean =>
+  detectorOf(sign).isTransient === true &&
+  detectorOf(fault).isTransient !== true &&
+  sign.services.some((name) => fault.services.includes(name)) &&
+  sign.nodes.some((name) => fault.nodes.includes(name));
 
 type FaultScope = Pick<Finding, 'kind' | 'nodes' | 'services'>;

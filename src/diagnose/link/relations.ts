@@ -12,15 +12,35 @@ const UNRELATED_MS = 300_000;
 /** A cause may be detected this long after its effect, because some collectors run rarely, ms. */
 const DETECTION_LAG_MS = 60_000;
 
-type Timed = Pick<Finding, 'sinceMs' | 'isOlder'>;
+type Onset = Pick<Finding, 'sinceMs' | 'isOlder'>;
 
 /** Whether the cause began long after the effect. What the first polls found may be of any age. */
-export const isTooLate = (cause: Timed, effectMs: number, { facts }: ClusterHealth): boolean =>
+export const isTooLate = (cause: Onset, effectMs: number, { facts }: ClusterHealth): boolean =>
   cause.sinceMs - (cause.isOlder ? effectMs : Math.max(effectMs, facts.startedAtMs)) > DETECTION_LAG_MS;
 
-export const isTooEarly = (cause: Timed, effectMs: number, { facts }: ClusterHealth): boolean => {
+/**
+ * Whether the cause began long before the effect. False if the first polls found the effect, whose age is then
+ * unknown.
+ */
+export const isTooEarly = (cause: Onset, effectMs: number, { facts }: ClusterHealth): boolean => {
   const isAgeKnown = effectMs < facts.startedAtMs || effectMs > facts.startedAtMs + DETECTION_LAG_MS;
   return isAgeKnown && effectMs - cause.sinceMs >= UNRELATED_MS;
+};
+
+/** "db:5432" or "port 5432". */
+const PORT = /(?:\w:|port )(\d{2,5})\b(?![:.]\d)/gu;
+const IPV4_ADDRESS = /^\d+(?:\.\d+){3}$/u;
+
+/** The names, ports and nodes that an error mentions. nginx's description of the client is left out. */
+const mentionsIn = (error: NodeError, cluster: ClusterHealth) => {
+  const message = messageOf(error.text).toLowerCase().split(', client: ')[0] ?? '';
+  const ports = [...message.matchAll(PORT)].map(([, port]) => Number(port));
+  const names = message.split(/[^\w.-]+/u).map((name) => name.replace(/\.sock(?:et)?$/u, ''));
+  const nodes = names.flatMap((name) => {
+    if (cluster.nodes.has(name)) return name;
+    return IPV4_ADDRESS.test(name) ? (nodeAtAddress(cluster, name, error.node) ?? []) : [];
+  });
+  return { names, ports, nodes };
 };
 
 /**
@@ -33,17 +53,12 @@ export const namesInstance = (
   cluster: ClusterHealth,
 ): boolean => {
   const { topology } = cluster;
-  const message = messageOf(error.text).toLowerCase().split(', client: ')[0] ?? '';
-  const ports = [...message.matchAll(/(?:\w:|port )(\d{2,5})\b(?![:.]\d)/gu)].map(([, port]) => Number(port));
-  const names = message.split(/[^\w.-]+/u).map((name) => name.replace(/\.sock(?:et)?$/u, ''));
-  const nodes = names
-    .filter((name) => cluster.nodes.has(name) || /^\d+(?:\.\d+){3}$/u.test(name))
-    .flatMap((name) => (cluster.nodes.has(name) ? name : (nodeAtAddress(cluster, name, error.node) ?? [])));
+  const { names, ports, nodes } = mentionsIn(error, cluster);
   if (nodes.length > 0 && !nodes.includes(node)) return false;
-  const owners = topology.services.filter((one) => portsOf(one).some((port) => ports.includes(port)));
-  if (names.includes(service) || owners.some(({ name }) => name === service)) return true;
-  const described = serviceByName(topology, service);
+  const portOwners = topology.services.filter((one) => portsOf(one).some((port) => ports.includes(port)));
+  if (names.includes(service) || portOwners.some(({ name }) => name === service)) return true;
+  const definition = serviceByName(topology, service);
   const hasUnknownPorts =
-    described !== undefined && !isSystemOrJob(described) && portsOf(described).length === 0;
-  return hasUnknownPorts && nodes.length > 0 && ports.length > 0 && owners.length === 0;
+    definition !== undefined && !isSystemOrJob(definition) && portsOf(definition).length === 0;
+  return hasUnknownPorts && nodes.length > 0 && ports.length > 0 && portOwners.length === 0;
 };

@@ -1,6 +1,9 @@
 /**
  * The rules of the causal graph, which decide whether one problem explains another. A rule needs a dependency, an
- * observed wait, a shared node or group, or a log record. Time can only rule an edge out. Pure.
+ * observed wait, a shared node or group, or a log record. Time can only rule an edge out. Each rule is a function that
+ * takes an effect and returns its "leads": the vertices that may explain it. `graph.ts` follows the leads until it
+ * reaches a detection, which is then a root cause. The tables near the end of this file give the order in which the
+ * rules are tried. Pure.
  */
 
 import { suffersForPeer } from '../../facts/answer.ts';
@@ -32,20 +35,23 @@ import { onsetOf } from './onset.ts';
 import { isTooEarly, isTooLate, namesInstance } from './relations.ts';
 
 type StepVertex = { readonly step: StepState; readonly node: NodeName };
+/** An instance, a service, a boot step on one node, or a detection. */
 export type Vertex = InstanceState | ServiceState | StepVertex | Detected;
 type Leads = readonly Lead<Vertex>[];
 
 type Context = {
   readonly cluster: ClusterHealth;
   readonly causes: readonly Detected[];
-  /** The causes by the instances that they `cover`, and by those in their `coversUnexplained`. */
-  readonly covering: ReadonlyMap<InstanceState, readonly Detected[]>;
-  readonly observed: ReadonlyMap<InstanceState, readonly Detected[]>;
+  /** The causes that explain an instance in any case (`Detection.covers`). */
+  readonly overridingCauses: ReadonlyMap<InstanceState, readonly Detected[]>;
+  /** The causes that explain an instance unless a dependency does (`Detection.coversUnexplained`). */
+  readonly fallbackCauses: ReadonlyMap<InstanceState, readonly Detected[]>;
   /** The causes by the names of the steps and services among their subjects. */
-  readonly bySubject: ReadonlyMap<string, readonly Detected[]>;
+  readonly causesBySubject: ReadonlyMap<string, readonly Detected[]>;
   /** The instances that fail, wait or have a detection, by service. No other instance can explain anything. */
-  readonly notable: ReadonlyMap<ServiceName, readonly InstanceState[]>;
+  readonly suspectsByService: ReadonlyMap<ServiceName, readonly InstanceState[]>;
   readonly steps: readonly StepVertex[];
+  /** The members whose failure keeps the service from working. */
   readonly culpritsIn: (service: ServiceName) => readonly InstanceState[];
   readonly rootsOf: (vertex: Vertex) => readonly Detected[];
 };
@@ -53,12 +59,12 @@ type Context = {
 /** This many errors are compared with as many failing members of each service, which bounds the cost. */
 const MAX_COMPARED = 3;
 
-type Finder<Effect> = (effect: Effect, context: Context) => Leads;
+type LeadFinder<Effect> = (effect: Effect, context: Context) => Leads;
 
 const leadsTo = (...vertices: readonly (Vertex | undefined)[]): Leads =>
   vertices.flatMap((to) => (to ? { to } : []));
 
-const isLost = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+const isFailingOrUnreachable = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   isUnhealthy(instance) || isOutOfReach(cluster, instance.node);
 
 /** The instance is seen to be slow, as opposed to failing at once. */
@@ -67,8 +73,8 @@ const isDelayed = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   waitsFor(cluster).has(instance);
 
 /** The first detection about the instance itself. Throttling does not explain requests that fail at once. */
-const detectionAt = (instance: InstanceState, { observed, cluster }: Context): Detected | undefined =>
-  observed
+const detectionAt = (instance: InstanceState, { fallbackCauses, cluster }: Context): Detected | undefined =>
+  fallbackCauses
     .get(instance)
     ?.find(
       ({ detector }) =>
@@ -78,11 +84,12 @@ const detectionAt = (instance: InstanceState, { observed, cluster }: Context): D
 const isDefinite = (detection: Detected | undefined): boolean =>
   detection !== undefined && !detection.isUnexplained && !detection.mayBeEffect;
 
-const effectMsOf = (instance: InstanceState, cluster: ClusterHealth): number =>
+/** When the instance became slow, or else when it got its present verdict. */
+const effectOnsetMs = (instance: InstanceState, cluster: ClusterHealth): number =>
   waitStates(cluster).get(instance)?.delay.sinceMs ?? instance.sinceMs;
 
 /** Whether a cause of the vertex began at a fitting time. A limit is measured now, so it is never too old. */
-const isInTime = (vertex: Vertex, effectMs: number, { cluster, rootsOf }: Context): boolean =>
+const hasPlausibleOnset = (vertex: Vertex, effectMs: number, { cluster, rootsOf }: Context): boolean =>
   rootsOf(vertex).some((root) => {
     const { delaysCallers, isTransient } = root.detector;
     const onset = onsetOf(root.subjects[0], root, cluster);
@@ -103,58 +110,68 @@ const typicalMember = (
   return members.find((member) => rootsOf(member)[0] === cause);
 };
 
-const ownerOf = (unit: UnitName, node: NodeName, { cluster, steps }: Context): Vertex | undefined =>
+/** The boot step or the instance that a unit belongs to. */
+const vertexOfUnit = (unit: UnitName, node: NodeName, { cluster, steps }: Context): Vertex | undefined =>
   steps.find((one) => one.node === node && one.step.unit === unit) ?? instanceOfUnit(cluster, node, unit);
 
-/** `blockedBy` and `unmet` are part of an instance's health, because they decide its verdict. */
-const unavailableDependency: Finder<InstanceState> = ({ blockedBy, unmet, node }, context) => {
+/** The dependency that blocks the instance, or the boot step that it still needs. Both come with its verdict. */
+const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, unmet, node }, context) => {
   const { cluster } = context;
   if (blockedBy?.node)
     return leadsTo(instanceAt(cluster, { service: blockedBy.service, node: blockedBy.node }));
   if (blockedBy) return leadsTo(cluster.services.get(blockedBy.service));
-  return unmet === undefined ? [] : leadsTo(ownerOf(unmet, node, context));
+  return unmet === undefined ? [] : leadsTo(vertexOfUnit(unmet, node, context));
 };
 
-const failingPeer: Finder<InstanceState> = (instance, context) => {
+/** Another member of the service, if the instance only reports that a peer fails. */
+const failingPeer: LeadFinder<InstanceState> = (instance, context) => {
   const peers = suffersForPeer(instance) ? membersOf(context.cluster, instance.service) : [];
   return leadsTo(
     typicalMember(
-      peers.filter((one) => !suffersForPeer(one) && isLost(one, context.cluster)),
+      peers.filter((one) => !suffersForPeer(one) && isFailingOrUnreachable(one, context.cluster)),
       context,
     ),
   );
 };
 
-const missingQuorum: Finder<InstanceState> = (instance, { cluster, culpritsIn, bySubject }) => {
+/** The service as a whole, if the instance fails only because too few members can vote. */
+const missingQuorum: LeadFinder<InstanceState> = (instance, { cluster, culpritsIn, causesBySubject }) => {
   const service = cluster.services.get(instance.service);
   if (service?.quorum === undefined || !lacksPartners(instance, service.quorum, cluster)) return [];
   const culprits = culpritsIn(service.name);
   if (culprits.length > 0 && !culprits.includes(instance)) return leadsTo(service);
-  return service.quorum.standing === 'forming' ? leadsTo(bySubject.get(service.name)?.[0]) : [];
+  return service.quorum.standing === 'forming' ? leadsTo(causesBySubject.get(service.name)?.[0]) : [];
 };
 
-const networkOfNode: Finder<InstanceState> = (instance, { causes }) =>
+/** A network fault that hinders the outgoing connections of the instance's node. */
+const networkOfNode: LeadFinder<InstanceState> = (instance, { causes }) =>
   mayLackPartner(instance)
     ? leadsTo(causes.find(({ disconnects }) => disconnects?.includes(instance.node)))
     : [];
 
 /** A dependency on a faulty disk: the member on the same node, the leader, or any if all are affected. */
-const diskOfDependency: Finder<InstanceState> = ({ service, node, verdict, unit }, { cluster, notable }) => {
+const diskOfDependency: LeadFinder<InstanceState> = (
+  { service, node, verdict, unit },
+  { cluster, suspectsByService },
+) => {
   // The disk of another service neither kills nor stops a unit.
   if (verdict !== 'degraded' && !(unit && exitedWithError(unit))) return [];
   const [dependency] = hardClosure(cluster.topology, service).flatMap((name) => {
-    const affected = (notable.get(name) ?? []).filter(runsOnFaultyDisk);
-    const isEverywhere = affected.length === membersOf(cluster, name).length;
-    return affected.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
+    const affectedMembers = (suspectsByService.get(name) ?? []).filter(runsOnFaultyDisk);
+    const isEverywhere = affectedMembers.length === membersOf(cluster, name).length;
+    return affectedMembers.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
   });
   return leadsTo(dependency);
 };
 
-const definiteFault: Finder<InstanceState> = (instance, context) =>
-  leadsTo(...[detectionAt(instance, context)].filter(isDefinite));
+/** A fault of the instance itself that no dependency can have produced. */
+const definiteFault: LeadFinder<InstanceState> = (instance, context) => {
+  const detection = detectionAt(instance, context);
+  return isDefinite(detection) ? leadsTo(detection) : [];
+};
 
 /** A slow path on which the instance waits. Lost packets show only at their sender, so the peer may not report it. */
-const pathToAwaited: Finder<InstanceState> = (instance, context) => {
+const slowNetworkPath: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster } = context;
   const paths = cluster.facts.waits.get(instance.node)?.slowPaths ?? [];
   const hop = waitStates(cluster)
@@ -164,97 +181,112 @@ const pathToAwaited: Finder<InstanceState> = (instance, context) => {
   return hop && to?.detector.isNetworkFault ? [{ to, evidence: hopsText([hop], cluster) }] : [];
 };
 
-const observedWaits: Finder<InstanceState> = (instance, { cluster }) =>
+/** The instances for which this one's connections are seen to wait. */
+const observedWaits: LeadFinder<InstanceState> = (instance, { cluster }) =>
   (waitStates(cluster).get(instance)?.hops ?? []).flatMap((hop) =>
     hop.to ? { to: hop.to, evidence: hopsText([hop], cluster) } : [],
   );
 
-/** The notable instances that an instance may call, the nearest first. */
-const dependenciesAt = ({ service, node }: InstanceState, { cluster, notable }: Context) =>
+/** The suspect instances that an instance may call, the nearest first. */
+const suspectDependencies = ({ service, node }: InstanceState, { cluster, suspectsByService }: Context) =>
   [...dependencyPaths(cluster, service)].flatMap(([name, path]) =>
-    (notable.get(name) ?? []).filter((one) => !path.isLocal || one.node === node).map((to) => ({ to, path })),
+    (suspectsByService.get(name) ?? [])
+      .filter((one) => !path.isLocal || one.node === node)
+      .map((to) => ({ to, path })),
   );
 
 /** Keeps the leads to the first service, and names the services between the effect and that one. */
-const nearest = (found: ReturnType<typeof dependenciesAt>): Leads =>
-  found
-    .filter(({ to }) => to.service === found[0]?.to.service)
+const leadsToNearestService = (dependencies: ReturnType<typeof suspectDependencies>): Leads =>
+  dependencies
+    .filter(({ to }) => to.service === dependencies[0]?.to.service)
     .map(({ to, path: { through } }) => ({
       to,
       evidence: `it needs ${to.service}${through.length > 0 ? `, through ${sentenceList(through)}` : ''}`,
     }));
 
 /** The instance runs, and the way in which it fails may come from a service that it calls. */
-const maySuffer = (instance: InstanceState, cluster: ClusterHealth): boolean =>
+const mayBeHurtByDependency = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   instance.verdict === 'ok'
     ? waitStates(cluster).has(instance)
     : mayLackPartner(instance) || failingFronts(instance).length > 0;
 
 /** The errors that explain a failure of the instance, from its own log, its peers' and then its dependencies'. */
-const errorsNear = (instance: InstanceState, { cluster }: Context): readonly NodeError[] => {
+const relatedErrors = (instance: InstanceState, { cluster }: Context): readonly NodeError[] => {
   const paths = dependencyPaths(cluster, instance.service);
-  const all = explainingErrors(cluster, effectMsOf(instance, cluster));
+  const errors = explainingErrors(cluster, effectOnsetMs(instance, cluster));
   return [
-    ...all.filter((error) => error.instance === instance),
-    ...all.filter((error) => error.name === instance.service && instance.verdict === 'ok'),
+    ...errors.filter((error) => error.instance === instance),
+    ...errors.filter((error) => error.name === instance.service && instance.verdict === 'ok'),
     ...[...paths].flatMap(([service, { isLocal }]) =>
-      all.filter(({ name, node }) => name === service && (!isLocal || node === instance.node)),
+      errors.filter(({ name, node }) => name === service && (!isLocal || node === instance.node)),
     ),
   ];
 };
 
 /** A dependency that runs, but holds up its callers: it waits, has reached a limit, or has a fault inside. */
-const slowDependency: Finder<InstanceState> = (instance, context) => {
+const slowDependency: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster } = context;
-  if (!maySuffer(instance, cluster)) return [];
-  const holdsUp = (other: InstanceState): boolean => {
-    const { delaysCallers, onlyDelays } = detectionAt(other, context)?.detector ?? {};
-    if (other.reason?.kind === 'inside' || waitStates(cluster).get(other)?.hops.length) return true;
+  if (!mayBeHurtByDependency(instance, cluster)) return [];
+  const delaysInstance = (dependency: InstanceState): boolean => {
+    const { delaysCallers, onlyDelays } = detectionAt(dependency, context)?.detector ?? {};
+    if (dependency.reason?.kind === 'inside' || waitStates(cluster).get(dependency)?.hops.length) return true;
     return (
-      delaysCallers === true && (!onlyDelays || isDelayed(instance, cluster) || isDelayed(other, cluster))
+      delaysCallers === true &&
+      (!onlyDelays || isDelayed(instance, cluster) || isDelayed(dependency, cluster))
     );
   };
-  const effectMs = effectMsOf(instance, cluster);
-  return nearest(
-    dependenciesAt(instance, context).filter(({ to }) => holdsUp(to) && isInTime(to, effectMs, context)),
+  const effectMs = effectOnsetMs(instance, cluster);
+  return leadsToNearestService(
+    suspectDependencies(instance, context).filter(
+      ({ to }) => delaysInstance(to) && hasPlausibleOnset(to, effectMs, context),
+    ),
   );
 };
 
 /** A failing member of a dependency, for an instance that passes its checks while its requests fail. */
-const failingDependency: Finder<InstanceState> = (instance, context) => {
+const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster } = context;
   if (instance.verdict !== 'ok' || !waitStates(cluster).get(instance)?.delay.isHarmful) return [];
-  const errors = errorsNear(instance, context);
+  const errors = relatedErrors(instance, context);
   // The application's own reason counts for more than a fault that it may not even notice.
   const hasOtherReason = errors.length > 0 && !errors.some(isAboutConnection);
-  const isNoticed = (other: InstanceState, { isGuess }: DependencyPath): boolean => {
-    const service = cluster.services.get(other.service);
+  const affectsCaller = (dependency: InstanceState, { isGuess }: DependencyPath): boolean => {
+    const service = cluster.services.get(dependency.service);
     if (!isServing(service)) return !isGuess || !hasOtherReason;
     return (
       !hasOtherReason &&
       service?.quorum?.standing !== 'held' &&
-      !maintenanceFor(cluster, instanceSubject(other))
+      !maintenanceFor(cluster, instanceSubject(dependency))
     );
   };
-  const effectMs = effectMsOf(instance, cluster);
-  return nearest(
-    dependenciesAt(instance, context).filter(
-      ({ to, path }) => isLost(to, cluster) && isNoticed(to, path) && isInTime(to, effectMs, context),
+  const effectMs = effectOnsetMs(instance, cluster);
+  return leadsToNearestService(
+    suspectDependencies(instance, context).filter(
+      ({ to, path }) =>
+        isFailingOrUnreachable(to, cluster) &&
+        affectsCaller(to, path) &&
+        hasPlausibleOnset(to, effectMs, context),
     ),
   );
 };
 
 /** A failing service that an error about a connection names. This finds dependencies that the topology lacks. */
-const serviceInLog: Finder<InstanceState> = (instance, context) => {
-  const { cluster, notable } = context;
-  const errors = maySuffer(instance, cluster) ? errorsNear(instance, context).filter(isAboutConnection) : [];
+const serviceInLog: LeadFinder<InstanceState> = (instance, context) => {
+  const { cluster, suspectsByService } = context;
+  const errors = mayBeHurtByDependency(instance, cluster)
+    ? relatedErrors(instance, context).filter(isAboutConnection)
+    : [];
   for (const error of errors.slice(0, MAX_COMPARED)) {
-    const to = [...notable.values()]
-      .flatMap((members) => members.filter((one) => isLost(one, cluster)).slice(0, MAX_COMPARED))
+    const to = [...suspectsByService.values()]
+      .flatMap((members) =>
+        members.filter((one) => isFailingOrUnreachable(one, cluster)).slice(0, MAX_COMPARED),
+      )
       .filter((one) => ![error.name, instance.service].includes(one.service))
       .filter(({ unit }) => !(unit && isRecurring(unit)))
       .find(
-        (one) => namesInstance(error, one, cluster) && isInTime(one, effectMsOf(instance, cluster), context),
+        (one) =>
+          namesInstance(error, one, cluster) &&
+          hasPlausibleOnset(one, effectOnsetMs(instance, cluster), context),
       );
     if (to) return [{ to, evidence: `${error.name} logs: ${messageOf(error.text)}` }];
   }
@@ -262,9 +294,9 @@ const serviceInLog: Finder<InstanceState> = (instance, context) => {
 };
 
 /** An error in the log. An instance that has a detection of its own quotes its errors there. */
-const errorInLog: Finder<InstanceState> = (instance, context) => {
+const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
   const { cluster, causes } = context;
-  const [error] = maySuffer(instance, cluster) ? errorsNear(instance, context) : [];
+  const [error] = mayBeHurtByDependency(instance, cluster) ? relatedErrors(instance, context) : [];
   // A dependency that rejects a request does not make it slow.
   if (error?.instance === undefined || (error.instance !== instance && isDelayed(instance, cluster)))
     return [];
@@ -274,7 +306,8 @@ const errorInLog: Finder<InstanceState> = (instance, context) => {
   );
 };
 
-const failingMembers: Finder<Detected> = ({ subjects: [subject] }, { cluster, culpritsIn }) => {
+/** For a symptom about a whole service: the members that are to blame, or else the service itself. */
+const failingMembers: LeadFinder<Detected> = ({ subjects: [subject] }, { cluster, culpritsIn }) => {
   const service = subject?.kind === 'service' ? cluster.services.get(subject.service) : undefined;
   if (service === undefined) return [];
   const { name, verdict, quorum, lacks } = service;
@@ -282,25 +315,27 @@ const failingMembers: Finder<Detected> = ({ subjects: [subject] }, { cluster, cu
   if (isGroupLost && culpritsIn(name).length > 0) return leadsTo(...culpritsIn(name));
   const members = membersOf(cluster, name);
   // A group can fail although each of its members is healthy and it lacks nothing that it needs.
-  if (lacks === undefined && !members.some((one) => isLost(one, cluster))) return leadsTo(service);
+  if (lacks === undefined && !members.some((one) => isFailingOrUnreachable(one, cluster)))
+    return leadsTo(service);
   return leadsTo(...members.filter((one) => needsCause(one, cluster)));
 };
 
-const servingInstances: Finder<Detected> = ({ servedBy = [], sinceMs = 0 }, context) =>
-  leadsTo(...servedBy.filter((one) => isInTime(one, sinceMs, context)));
+/** For a symptom such as failing requests: the instances that should serve them. */
+const servingInstances: LeadFinder<Detected> = ({ servedBy = [], sinceMs = 0 }, context) =>
+  leadsTo(...servedBy.filter((one) => hasPlausibleOnset(one, sinceMs, context)));
 
-type Table<Effect> = readonly (readonly [Basis, Finder<Effect>])[];
+type RuleTable<Effect> = readonly (readonly [Basis, LeadFinder<Effect>])[];
 
 /** In each table, the first rule that leads to a cause decides. */
-const INSTANCE_RULES: Table<InstanceState> = [
-  ['same-node', (instance, { covering }) => leadsTo(covering.get(instance)?.[0])],
+const INSTANCE_RULES: RuleTable<InstanceState> = [
+  ['same-node', (instance, { overridingCauses }) => leadsTo(overridingCauses.get(instance)?.[0])],
   ['dependency', unavailableDependency],
   ['same-group', failingPeer],
   ['same-group', missingQuorum],
   ['same-node', networkOfNode],
   ['dependency', diskOfDependency],
   ['direct', definiteFault],
-  ['observed-wait', pathToAwaited],
+  ['observed-wait', slowNetworkPath],
   ['observed-wait', observedWaits],
   ['log-record', serviceInLog],
   ['dependency', slowDependency],
@@ -309,21 +344,22 @@ const INSTANCE_RULES: Table<InstanceState> = [
   ['direct', (instance, context) => leadsTo(detectionAt(instance, context))],
 ];
 
-const SERVICE_RULES: Table<ServiceState> = [
+const SERVICE_RULES: RuleTable<ServiceState> = [
   ['same-group', ({ name }, context) => leadsTo(typicalMember(context.culpritsIn(name), context))],
   ['dependency', ({ lacks = '' }, { cluster }) => leadsTo(cluster.services.get(lacks))],
-  ['direct', ({ name }, { bySubject }) => leadsTo(bySubject.get(name)?.[0])],
+  ['direct', ({ name }, { causesBySubject }) => leadsTo(causesBySubject.get(name)?.[0])],
 ];
 
-const STEP_RULES: Table<StepVertex> = [
+const STEP_RULES: RuleTable<StepVertex> = [
   [
     'dependency',
     ({ step, node }, context) =>
-      step.state === 'held' ? leadsTo(ownerOf(step.by ?? '', node, context)) : [],
+      step.state === 'held' ? leadsTo(vertexOfUnit(step.by ?? '', node, context)) : [],
   ],
   [
     'direct',
-    ({ step, node }, { bySubject }) => leadsTo(bySubject.get(subjectName(stepSubject(step, node)))?.[0]),
+    ({ step, node }, { causesBySubject }) =>
+      leadsTo(causesBySubject.get(subjectName(stepSubject(step, node)))?.[0]),
   ],
   [
     'dependency',
@@ -331,7 +367,7 @@ const STEP_RULES: Table<StepVertex> = [
   ],
 ];
 
-const SYMPTOM_RULES: Table<Detected> = [
+const SYMPTOM_RULES: RuleTable<Detected> = [
   ['same-group', failingMembers],
   ['dependency', servingInstances],
   [
@@ -365,21 +401,23 @@ const contextOf = (
   cluster: ClusterHealth,
   rootsOf: Context['rootsOf'],
 ): Context => {
-  const observed = indexBy(causes, ({ coversUnexplained }) => coversUnexplained);
-  const isNotable = (one: InstanceState): boolean =>
-    isLost(one, cluster) || observed.has(one) || waitStates(cluster).has(one);
+  const fallbackCauses = indexBy(causes, ({ coversUnexplained }) => coversUnexplained);
+  const isSuspect = (instance: InstanceState): boolean =>
+    isFailingOrUnreachable(instance, cluster) ||
+    fallbackCauses.has(instance) ||
+    waitStates(cluster).has(instance);
   const culprits = new Map<ServiceName, readonly InstanceState[]>();
   return {
     cluster,
     causes,
-    observed,
+    fallbackCauses,
     rootsOf,
-    covering: indexBy(causes, ({ covers }) => covers),
-    bySubject: indexBy(causes, ({ subjects }) =>
+    overridingCauses: indexBy(causes, ({ covers }) => covers),
+    causesBySubject: indexBy(causes, ({ subjects }) =>
       subjects.filter(({ kind }) => kind === 'step' || kind === 'service').map(subjectName),
     ),
-    notable: Map.groupBy(
-      causes.length > 0 ? [...cluster.instances.values()].filter(isNotable) : [],
+    suspectsByService: Map.groupBy(
+      causes.length > 0 ? [...cluster.instances.values()].filter(isSuspect) : [],
       ({ service }) => service,
     ),
     steps: [...cluster.nodes.values()].flatMap(({ name: node, steps }) =>
@@ -398,7 +436,7 @@ export const causalGraph = (causes: readonly Detected[], cluster: ClusterHealth)
   const context: Context = contextOf(causes, cluster, (vertex) => graph.rootsOf(vertex));
   const rulesFor = <Effect extends Vertex>(
     applies: (vertex: Vertex) => vertex is Effect,
-    table: Table<Effect>,
+    table: RuleTable<Effect>,
   ) =>
     table.map(
       ([basis, find]): Rule<Vertex> => ({

@@ -38,19 +38,20 @@ const isPortClosed = (effect: Finding): boolean => {
   return reason?.kind === 'no-answer' && reason.failure === 'refused';
 };
 
-const maySuspect = (fault: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
+/** Whether `fault` could be the reason for `effect`. Two unexplained causes do not suspect each other. */
+const isSuspectFor = (fault: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
   const { isNetworkFault, isBetweenEpisodes } = detectorOf(fault);
   if (fault === effect || fault.inMaintenance || isBetweenEpisodes || fault.isHarmlessToOthers) return false;
   if (isNetworkFault) return isRelated(fault, effect, cluster);
   const isFailure = fault.verdict === 'down' || fault.verdict === 'degraded';
   const isMutual =
     effect.role === 'cause' && fault.isUnexplained === true && isRelated(effect, fault, cluster);
-  const isOpen =
+  const needsExplanation =
     effect.isUnexplained === true && !isPortClosed(effect) && !isTooEarly(fault, effect.sinceMs, cluster);
   // A page that hangs is waiting for something, and not every dependency is known.
   const mayAwaitNode =
     fault.priority === 'node-lost' && instancesAmong(cluster, effect.subjects).some(hasHangingPages);
-  return isOpen && isFailure && !isMutual && (mayAwaitNode || isRelated(fault, effect, cluster));
+  return needsExplanation && isFailure && !isMutual && (mayAwaitNode || isRelated(fault, effect, cluster));
 };
 
 /** Adds the ids of its suspects among `causes` to a finding, the definite faults first. */
@@ -65,7 +66,7 @@ export const withSuspects = (
       ? isTransient || isGroupFault
       : finding.isUnexplained && finding.causedBy.length === 0;
   const suspects = (mayBeEffect ? causes : [])
-    .filter((fault) => maySuspect(fault, finding, cluster))
+    .filter((fault) => isSuspectFor(fault, finding, cluster))
     .toSorted((a, b) => Number(a.isUnexplained) - Number(b.isUnexplained))
     .map(({ id }) => id);
   return suspects.length === 0 ? finding : { ...finding, suspects };

@@ -14,9 +14,13 @@ import { plural } from '../../model/text/durations.ts';
 export const causeText = ({ why, shared }: Pick<Finding, 'why' | 'shared'>): string =>
   shared === undefined ? why : `${why}, changed within ${Math.max(1, Math.ceil(shared.withinMs / 1000))} s`;
 
-/** "all 4 nodes of rack-a" or "both nodes of rack-a"; only "3 nodes of rack-a" if others with the tag are not affected. */
-export const taggedNodes = ({ all, tag }: SharedTag, count: number): string =>
-  `${!all ? count : count === 2 ? 'both' : `all ${count}`} nodes of ${tag}`;
+/**
+ * "all 4 nodes of rack-a" or "both nodes of rack-a"; only "3 nodes of rack-a" if others with the tag are not affected.
+ */
+export const taggedNodes = ({ all, tag }: SharedTag, count: number): string => {
+  if (!all) return `${count} nodes of ${tag}`;
+  return count === 2 ? `both nodes of ${tag}` : `all ${count} nodes of ${tag}`;
+};
 
 /** Half the length of the interval in which the fault began, in whole seconds and at least 1. */
 export const uncertaintySeconds = ({ fromMs, toMs }: Finding['changed']): number =>
@@ -34,7 +38,10 @@ export const byService = (instances: readonly InstanceId[]): readonly string[] =
     ids.length === 1 ? (ids[0] ?? '') : `${service} on ${plural(ids.length, 'node')}`,
   );
 
-/** The instances that a cause explains: "7 instances: flaredb on 3 nodes, iam on 3 nodes, chainfire@node01"; empty if none. */
+/**
+ * The instances that a cause explains: "7 instances: flaredb on 3 nodes, iam on 3 nodes, chainfire@node01"; empty if
+ * none.
+ */
 export const explainsText = ({ explains }: Finding): string =>
   explains.length === 0 ? '' : `${plural(explains.length, 'instance')}: ${byService(explains).join(', ')}`;
 

@@ -1,64 +1,69 @@
 /**
  * Formats the reasons why one health check fails or is in doubt, such as a timeout, a bad certificate or a wrong
- * answer. Each kind of reason has a one-line text and a label for a table cell. A flaw is one bad field in the body of
- * an answer.
+ * answer. Each kind of reason has a one-line text and a label for a table cell. A field problem is one bad field in the
+ * body of an answer.
  */
 import type { AnswerFlaw, CheckReason, ReasonOf, TlsFailure } from '../../model/reason.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import type { ReasonRows } from './row.ts';
 
-const flawText = (flaw: AnswerFlaw): string => {
-  switch (flaw.kind) {
+const fieldProblemText = (problem: AnswerFlaw): string => {
+  switch (problem.kind) {
     case 'status':
-      if (flaw.means !== undefined) return flaw.means;
-      return flaw.field === undefined ? `status ${flaw.value}` : `${flaw.field} ${flaw.value}`;
+      if (problem.means !== undefined) return problem.means;
+      return problem.field === undefined ? `status ${problem.value}` : `${problem.field} ${problem.value}`;
     case 'link':
     case 'role':
-      return flaw.value === 'removed' ? 'is not a member of its group' : `${flaw.field} ${flaw.value}`;
+      return problem.value === 'removed'
+        ? 'is not a member of its group'
+        : `${problem.field} ${problem.value}`;
     case 'no-role':
-      return `no ${flaw.field} field`;
+      return `no ${problem.field} field`;
     case 'no-leader':
-      return flaw.term === undefined ? 'no leader' : `no leader, term ${flaw.term}`;
+      return problem.term === undefined ? 'no leader' : `no leader, term ${problem.term}`;
   }
 };
 
-const flawCell = (flaw: AnswerFlaw): string => {
-  if (flaw.kind === 'status') return flaw.field === undefined ? flaw.value : 'bad reply';
-  if (flaw.kind === 'no-leader') return 'no leader';
-  if (flaw.kind === 'no-role') return `no ${flaw.field}`;
-  return flaw.kind === 'role' ? flaw.value : flaw.field;
+const fieldProblemCell = (problem: AnswerFlaw): string => {
+  if (problem.kind === 'status') return problem.field === undefined ? problem.value : 'bad reply';
+  if (problem.kind === 'no-leader') return 'no leader';
+  if (problem.kind === 'no-role') return `no ${problem.field}`;
+  return problem.kind === 'role' ? problem.value : problem.field;
 };
 
 /** "503 status degraded, no leader" */
-const answerText = ({ flaws, code = '', detail = '', quote }: ReasonOf<'answer'>): string => {
-  // The quoted body is used unless the configuration explains the flaw, which is clearer than the program's message.
-  if (quote !== undefined && flaws.every((flaw) => flaw.kind === 'status' && flaw.means === undefined))
+const responseText = ({ flaws, code = '', detail = '', quote }: ReasonOf<'answer'>): string => {
+  // The quoted body is used unless the configuration explains the value, which is clearer than the program's message.
+  if (
+    quote !== undefined &&
+    flaws.every((problem) => problem.kind === 'status' && problem.means === undefined)
+  )
     return `${code} ${quote}`.trim();
-  const phrase = flaws.map(flawText).join(', ');
-  const isPlain = flaws.every((flaw) => flaw.kind === 'status' && flaw.means !== undefined);
-  if (phrase !== '') return code === '' || isPlain ? phrase : `${code} ${phrase}`;
+  const phrase = flaws.map(fieldProblemText).join(', ');
+  const isExplained = flaws.every((problem) => problem.kind === 'status' && problem.means !== undefined);
+  if (phrase !== '') return code === '' || isExplained ? phrase : `${code} ${phrase}`;
   return detail || code || 'wrong answer';
 };
 
-const answerCell = ({ flaws: [flaw], code }: ReasonOf<'answer'>): string =>
-  flaw !== undefined && (flaw.kind === 'no-leader' || code === undefined)
-    ? flawCell(flaw)
+const responseCell = ({ flaws: [problem], code }: ReasonOf<'answer'>): string =>
+  problem !== undefined && (problem.kind === 'no-leader' || code === undefined)
+    ? fieldProblemCell(problem)
     : (code ?? 'bad reply');
 
-const NO_ANSWER: Readonly<Record<ReasonOf<'no-answer'>['failure'], string>> = {
+const NO_RESPONSE_TEXTS: Readonly<Record<ReasonOf<'no-answer'>['failure'], string>> = {
   timeout: 'timeout',
   refused: 'refused',
   unreachable: 'no route',
   dns: 'name not found',
 };
 
-const CERTIFICATE: Readonly<Record<TlsFailure, string>> = {
+const CERTIFICATE_TEXTS: Readonly<Record<TlsFailure, string>> = {
   'tls-expired': 'certificate expired',
   'tls-untrusted': 'certificate not trusted',
   'tls-name': 'certificate has the wrong name',
 };
 
-const BAD_ANSWER_CELL: Readonly<Record<ReasonOf<'bad-answer'>['failure'], string>> = {
+const BAD_RESPONSE_CELLS: Readonly<Record<ReasonOf<'bad-answer'>['failure'], string>> = {
   protocol: 'bad reply',
   'no-tls': 'bad reply',
   'too-large': 'too large',
@@ -73,10 +78,10 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
     text: ({ ms }) => (ms === undefined ? 'slow' : `slow ${formatLatency(ms)}`),
     cell: ({ ms }) => (ms === undefined ? 'slow' : formatLatency(ms)),
   },
-  certificate: { text: ({ failure }) => CERTIFICATE[failure], cell: 'cert' },
+  certificate: { text: ({ failure }) => CERTIFICATE_TEXTS[failure], cell: 'cert' },
   'no-answer': {
-    text: ({ failure }) => NO_ANSWER[failure],
-    cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_ANSWER[failure]),
+    text: ({ failure }) => NO_RESPONSE_TEXTS[failure],
+    cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_RESPONSE_TEXTS[failure]),
   },
   'shut-out': {
     text: ({ failure }) =>
@@ -90,9 +95,9 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
       if (failure === 'ssh') return detail.replace(/ – .*/su, '');
       return detail === '' ? 'invalid answer' : detail;
     },
-    cell: ({ failure }) => BAD_ANSWER_CELL[failure],
+    cell: ({ failure }) => BAD_RESPONSE_CELLS[failure],
   },
-  answer: { text: answerText, cell: answerCell },
+  answer: { text: responseText, cell: responseCell },
   'no-field': { text: ({ field }) => `no ${field} field`, cell: '' },
   failing: {
     text: ({ because }, format) => `${format.text(because)}, checking again`,

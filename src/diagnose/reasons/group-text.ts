@@ -35,15 +35,15 @@ const sizeList = (sizes: readonly number[]): string => sentenceList(sizes.slice(
 
 /** The group size that `nodes` report, and the one that the other members report: "says 4 members, most say 5". */
 export const sizeText = (nodes: readonly NodeName[], sizes: Sizes): string => {
-  const ownSizes = distinctSizes(nodes.flatMap((node) => sizes.get(node) ?? []));
-  const [first = 0] = ownSizes;
-  const members = ownSizes.length < 2 ? plural(first, 'member') : `${sizeList(ownSizes)} members`;
+  const reportedSizes = distinctSizes(nodes.flatMap((node) => sizes.get(node) ?? []));
+  const [first = 0] = reportedSizes;
+  const members = reportedSizes.length < 2 ? plural(first, 'member') : `${sizeList(reportedSizes)} members`;
   const reported = `${nodes.length === 1 ? 'says' : 'say'} ${members}`;
-  const otherSizes = distinctSizes(sizes.values()).filter((size) => !ownSizes.includes(size));
+  const otherSizes = distinctSizes(sizes.values()).filter((size) => !reportedSizes.includes(size));
   if (otherSizes.length === 0) return reported;
-  const all = [...sizes.values()];
+  const allSizes = [...sizes.values()];
   const majoritySize = otherSizes.find(
-    (size) => 2 * all.filter((other) => other === size).length > all.length,
+    (size) => 2 * allSizes.filter((other) => other === size).length > allSizes.length,
   );
   return majoritySize === undefined
     ? `${reported}, others say ${sizeList(otherSizes)}`

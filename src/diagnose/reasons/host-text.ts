@@ -16,7 +16,7 @@ const clockText = (ms: number): string => `${formatAge(Math.abs(ms))} ${ms > 0 ?
 export const clockHereText = (ms: number): string =>
   Math.abs(ms) < 1000 ? '' : `${clockText(ms)}${ms > 0 ? ' of' : ''} this host`;
 
-const DISK = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
+const DISK_TEXTS = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
 
 /** "/var/lib/flaredb is full", "its clock is 12 s ahead" */
 export const hostFaultText = (fault: HostFault): string => {
@@ -29,7 +29,7 @@ export const hostFaultText = (fault: HostFault): string => {
     return `${fault.isReboot ? 'reboots' : 'powers off'} at ${time.slice(0, 5)} UTC on ${day}`;
   }
   const { kind, mount, ms = 0 } = fault;
-  return `${mount} ${kind === 'filling' ? `will be full in ${formatAge(ms)}` : DISK[kind]}`;
+  return `${mount} ${kind === 'filling' ? `will be full in ${formatAge(ms)}` : DISK_TEXTS[kind]}`;
 };
 
 /** The reason that is displayed when no check of any node gets an answer, although ssh works. */

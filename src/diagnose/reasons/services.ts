@@ -72,7 +72,10 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },
   'node-unreachable': {
     text: ({ power }) => `node ${power === undefined ? 'unreachable' : POWER[power]}`,
-    cell: ({ power }) => (power === undefined ? 'no answer' : power === 'booting' ? 'booting?' : 'stopping'),
+    cell: ({ power }) => {
+      if (power === undefined) return 'no answer';
+      return power === 'booting' ? 'booting?' : 'stopping';
+    },
   },
   'asked-again': { text: 'no answer, trying again', cell: 'no answer' },
   'systemd-not-asked': {

@@ -13,8 +13,8 @@ import { joined } from './row.ts';
 const killedText = (memory: UnitMemory | undefined): string => {
   const reached = reachedLimit(memory);
   if (reached !== undefined) {
-    const whose = reached.slice === undefined ? 'its' : `${reached.slice}'s`;
-    return `killed at ${whose} memory limit of ${formatSize(reached.bytes)}`;
+    const owner = reached.slice === undefined ? 'its' : `${reached.slice}'s`;
+    return `killed at ${owner} memory limit of ${formatSize(reached.bytes)}`;
   }
   const { peak, limit } = memory ?? {};
   const used = peak === undefined ? '' : `it used ${formatSize(peak)}`;
@@ -52,25 +52,27 @@ const signalLabel = ({ exitCode }: UnitEnd): string =>
   exitCode === undefined ? 'a signal' : (SIGNALS[exitCode] ?? `signal ${exitCode}`);
 
 const SIGTERM = 15;
+/** The `ExecMainCode` of a process that a signal has killed. */
+const CLD_KILLED = 2;
 
 /** Describes how the main process failed, whatever systemd's `Result`; empty if it was stopped or is unknown. */
 const processText = ({ exitHow, ...end }: UnitEnd): string => {
-  if (!end.exitCode || (exitHow === 2 && end.exitCode === SIGTERM)) return '';
+  if (!end.exitCode || (exitHow === CLD_KILLED && end.exitCode === SIGTERM)) return '';
   const results = { 1: 'exit-code', 2: 'signal', 3: 'core-dump' } as const;
   const result = results[exitHow as keyof typeof results];
   return result === undefined ? '' : resultText({ ...end, result });
 };
 
 /** Texts for `Result=protocol`, by the unit's `Type=`: the process did not behave as that type requires. */
-const PROTOCOL: Readonly<Record<string, string>> = {
+const PROTOCOL_TEXTS: Readonly<Record<string, string>> = {
   // Since systemd 258, the start also fails if the process ignores the reload signal.
   'notify-reload': 'never reported ready, or ignores the reload signal',
   forking: 'never named its main process',
 };
 
 /**
- * systemd's `Result` as text: "exit 3", "killed by SIGKILL", "exit 3, start limit hit"; empty for success, and if no more
- * is known than that it failed.
+ * systemd's `Result` as text: "exit 3", "killed by SIGKILL", "exit 3, start limit hit"; empty for success, and if no
+ * more is known than that it failed.
  */
 export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
   if (failedCommand !== undefined) {
@@ -84,7 +86,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
     case 'exit-code':
       // If the main process succeeded or never ran, another command of the unit failed. A later poll names it.
       // An `ExecStop=` that fails after the main process was killed leaves this result, too.
-      return unit.exitCode && unit.exitHow !== 2 ? `exit ${unit.exitCode}` : processText(unit);
+      return unit.exitCode && unit.exitHow !== CLD_KILLED ? `exit ${unit.exitCode}` : processText(unit);
     case 'signal':
       return `killed by ${signalLabel(unit)}`;
     case 'core-dump':
@@ -99,7 +101,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
       // From systemd 262 on this replaces the result of the last run.
       return joined(processText(unit), 'start limit hit');
     case 'protocol':
-      return PROTOCOL[unit.type ?? ''] ?? 'never reported ready';
+      return PROTOCOL_TEXTS[unit.type ?? ''] ?? 'never reported ready';
     case 'resources':
       // Despite its name, this result usually means something like a missing EnvironmentFile=.
       return 'systemd could not start it';

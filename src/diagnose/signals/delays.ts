@@ -31,10 +31,10 @@ export type Delay = {
 
 /** A check has slowed down if `samples` answers in a row take `factor` times as long, and at least `leastMs`. */
 export const SLOWER_CHECK = { samples: 6, factor: 8, leastMs: 250 };
-const LEAST_ABANDONED = 3;
+const MIN_ABANDONED_CLIENTS = 3;
 /** Calls are unusual if they keep waiting `eachMs` during `lastingMs`. */
 const UNUSUAL_CALLS = { eachMs: 1000, lastingMs: 10_000 };
-const LEAST_COMPARED_REQUESTS = 20;
+const MIN_COMPARED_REQUESTS = 20;
 
 /** The entries of a fact about units, each with its instance. Nodes that cannot be read are left out. */
 export const withInstances = <Fact, Entry extends { readonly unit: UnitName }>(
@@ -57,6 +57,7 @@ export const instanceOfUnit = (
 ): InstanceState | undefined =>
   instanceAt(cluster, { service: serviceAt(cluster, node, unit)?.name ?? '', node });
 
+/** Whether the usual waits of the node's connections are known, so that a long poll can be told from a stall. */
 export const hasBaseline = ({ facts }: ClusterHealth, { node }: InstanceState): boolean =>
   facts.waits.get(node)?.hasBaseline === true;
 
@@ -73,14 +74,14 @@ const queueDelays = (cluster: ClusterHealth): readonly Delay[] =>
 /** Whether requests are seen to succeed at this service, or at one that needs it. A backend without a port is needed. */
 const servesRequests = ({ service, checks }: InstanceState, cluster: ClusterHealth): boolean =>
   trafficText(cluster) !== undefined &&
-  [...trafficByService(cluster).keys()].some((front) => {
-    const path = dependencyPaths(cluster, front).get(service);
-    return front === service || (path !== undefined && (!path.isGuess || checks.length === 0));
+  [...trafficByService(cluster).keys()].some((caller) => {
+    const path = dependencyPaths(cluster, caller).get(service);
+    return caller === service || (path !== undefined && (!path.isGuess || checks.length === 0));
   });
 
 const abandonedDelays = (cluster: ClusterHealth): readonly Delay[] =>
   withInstances(cluster, cluster.facts.waits, ({ abandoned }) => abandoned)
-    .filter(({ count }) => count >= LEAST_ABANDONED)
+    .filter(({ count }) => count >= MIN_ABANDONED_CLIENTS)
     .map(({ instance, count, port, sinceMs }) => ({
       instance,
       source: 'abandoned',
@@ -90,7 +91,7 @@ const abandonedDelays = (cluster: ClusterHealth): readonly Delay[] =>
       sinceMs,
     }));
 
-const isLate = (reason: Reason | undefined): boolean =>
+const indicatesSlowness = (reason: Reason | undefined): boolean =>
   reason?.kind === 'slow' ||
   reason?.kind === 'shut-out' ||
   (reason?.kind === 'no-answer' && reason.failure === 'timeout');
@@ -101,16 +102,16 @@ const checkDelays = (cluster: ClusterHealth): readonly Delay[] =>
     .filter(({ verdict, unit }) => (verdict === 'down' || verdict === 'degraded') && isUp(unit))
     .map((instance) => ({
       instance,
-      source: instance.checks.some(({ reason }) => isLate(reason)) ? 'check' : 'errors',
+      source: instance.checks.some(({ reason }) => indicatesSlowness(reason)) ? 'check' : 'errors',
       isHarmful: true,
       sinceMs: instance.sinceMs,
     }));
 
 const requestDelays = (cluster: ClusterHealth): readonly Delay[] =>
   failingRequests(cluster).flatMap(({ failures, sinceMs }) =>
-    groupsOf(failures, ({ instance }) => instance).map((same) => ({
-      instance: same[0].instance,
-      source: same.some(isTimeout) ? 'requests' : 'errors',
+    groupsOf(failures, ({ instance }) => instance).map((group) => ({
+      instance: group[0].instance,
+      source: group.some(isTimeout) ? 'requests' : 'errors',
       isHarmful: true,
       sinceMs,
     })),
@@ -118,28 +119,31 @@ const requestDelays = (cluster: ClusterHealth): readonly Delay[] =>
 
 const entryPointDelays = (cluster: ClusterHealth): readonly Delay[] =>
   doorStates(cluster)
-    .filter(({ state, reason }) => state === 'fails' || isLate(reason))
-    .flatMap((door) =>
-      instancesBehind(door, cluster).map((instance) => ({
+    .filter(({ state, reason }) => state === 'fails' || indicatesSlowness(reason))
+    .flatMap((entryPoint) =>
+      instancesBehind(entryPoint, cluster).map((instance) => ({
         instance,
-        source: isLate(door.reason) ? 'requests' : 'errors',
-        isHarmful: door.state === 'fails',
-        sinceMs: door.changed.toMs,
+        source: indicatesSlowness(entryPoint.reason) ? 'requests' : 'errors',
+        isHarmful: entryPoint.state === 'fails',
+        sinceMs: entryPoint.changed.toMs,
       })),
     );
 
 const median = (values: readonly number[]): number | undefined =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
 
+/** The round trips that a check may need for its handshakes and its request. Connecting takes one. */
+const ROUND_TRIPS_PER_CHECK = 4;
+
 /** The server's part of a check's duration. A distant node is always slower by the time of its handshakes. */
 const serverMs = ({ last }: CheckFacts): number =>
-  (last?.phases.totalMs ?? 0) - 4 * (last?.phases.connectMs ?? 0);
+  (last?.phases.totalMs ?? 0) - ROUND_TRIPS_PER_CHECK * (last?.phases.connectMs ?? 0);
 
 /** What a slow check is compared with: its own past or else, after a fresh connection, the other nodes. */
-const usualLatency = (check: CheckFacts, past: CheckFacts['history'], { facts }: ClusterHealth) => {
+const usualLatency = (check: CheckFacts, earlierSamples: CheckFacts['history'], { facts }: ClusterHealth) => {
   const { service, spec } = check.target;
-  if (past.length >= SLOWER_CHECK.samples)
-    return { ms: median(past.map(({ totalMs }) => totalMs)), where: 'before' };
+  if (earlierSamples.length >= SLOWER_CHECK.samples)
+    return { ms: median(earlierSamples.map(({ totalMs }) => totalMs)), label: 'before' };
   const peers = [...facts.checks.values()].filter(
     (other) =>
       other !== check &&
@@ -148,55 +152,55 @@ const usualLatency = (check: CheckFacts, past: CheckFacts['history'], { facts }:
       other.target.spec.id === spec.id,
   );
   const isComparable = serverMs(check) >= SLOWER_CHECK.leastMs;
-  return { ms: isComparable ? median(peers.map(serverMs)) : undefined, where: 'on other nodes' };
+  return { ms: isComparable ? median(peers.map(serverMs)) : undefined, label: 'on other nodes' };
 };
 
-const isNoticeable = ({ ok, totalMs, lateMs = 0 }: CheckFacts['history'][number]): boolean =>
+const isNoticeablySlow = ({ ok, totalMs, lateMs = 0 }: CheckFacts['history'][number]): boolean =>
   ok && totalMs - lateMs >= SLOWER_CHECK.leastMs;
 
 /** A check that passes within its limit, but takes much longer than before or than on the other nodes. */
 const slowerCheck = (check: CheckFacts, cluster: ClusterHealth): Delay | [] => {
   const { history, target } = check;
-  const from = history.findLastIndex((sample) => !isNoticeable(sample)) + 1;
-  if (history.length - from < SLOWER_CHECK.samples) return [];
+  const firstSlowIndex = history.findLastIndex((sample) => !isNoticeablySlow(sample)) + 1;
+  if (history.length - firstSlowIndex < SLOWER_CHECK.samples) return [];
   const instance = cluster.instances.get(target.instance);
   // An operator who has set a limit knows how long the check may take.
   if (instance?.verdict !== 'ok' || slowLimitMs(check) > DEFAULT_SLOW_MS) return [];
-  const ms = median(history.slice(from).map(({ totalMs }) => totalMs)) ?? 0;
-  const usual = usualLatency(
+  const ms = median(history.slice(firstSlowIndex).map(({ totalMs }) => totalMs)) ?? 0;
+  const baseline = usualLatency(
     check,
-    history.slice(0, from).filter(({ ok }) => ok),
+    history.slice(0, firstSlowIndex).filter(({ ok }) => ok),
     cluster,
   );
-  if (usual.ms === undefined || ms < SLOWER_CHECK.factor * usual.ms) return [];
-  const text = `its check takes ${formatLatency(ms)}, compared with ${formatLatency(usual.ms)} ${usual.where}`;
+  if (baseline.ms === undefined || ms < SLOWER_CHECK.factor * baseline.ms) return [];
+  const text = `its check takes ${formatLatency(ms)}, compared with ${formatLatency(baseline.ms)} ${baseline.label}`;
   return {
     instance,
     source: 'latency',
     isHarmful: false,
     text,
-    sinceMs: history[from]?.atMs ?? cluster.atMs,
+    sinceMs: history[firstSlowIndex]?.atMs ?? cluster.atMs,
   };
 };
 
 /** If most services slow down together, the delay is on this host or on its link. */
 const slowerChecks = (cluster: ClusterHealth): readonly Delay[] => {
-  const all = [...cluster.facts.checks.values()].flatMap((check) => slowerCheck(check, cluster));
-  const services = new Set(all.map(({ instance }) => instance.service));
-  return services.size > 1 && all.length > cluster.facts.checks.size / 2 ? [] : all;
+  const delays = [...cluster.facts.checks.values()].flatMap((check) => slowerCheck(check, cluster));
+  const services = new Set(delays.map(({ instance }) => instance.service));
+  return services.size > 1 && delays.length > cluster.facts.checks.size / 2 ? [] : delays;
 };
 
 /** The instances on which a path takes much longer than on the other nodes. This needs no past. */
 const slowerThanPeers = (cluster: ClusterHealth): readonly Delay[] =>
   [...trafficByService(cluster).values()].flatMap((members) => {
-    const timed = members
+    const pathDurations = members
       .flatMap(({ instance, durations = [] }) => durations.map((one) => ({ ...one, instance })))
-      .filter(({ count }) => count >= LEAST_COMPARED_REQUESTS);
-    return timed
+      .filter(({ count }) => count >= MIN_COMPARED_REQUESTS);
+    return pathDurations
       .filter(({ ms }) => isMuchSlower(ms, 0))
       .flatMap(({ instance, path, ms }): Delay | [] => {
         const peerMs = median(
-          timed.flatMap((one) => (one.path === path && one.instance !== instance ? one.ms : [])),
+          pathDurations.flatMap((one) => (one.path === path && one.instance !== instance ? one.ms : [])),
         );
         if (peerMs === undefined || !isMuchSlower(ms, peerMs)) return [];
         const text = `${path} takes ${formatLatency(ms)}, compared with ${formatLatency(peerMs)} on other nodes`;

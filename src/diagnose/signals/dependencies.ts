@@ -8,20 +8,28 @@ import { dependenciesOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Topology } from '../../model/topology-schema.ts';
 
-/** How a service is reached: through which others, whether only on the caller's node, and whether the last step is a guess. */
+/** How a caller reaches one of its dependencies. */
 export type DependencyPath = {
+  /** The services between the two. */
   readonly through: readonly ServiceName[];
+  /** Only the instance on the caller's node is used. */
   readonly isLocal: boolean;
+  /** The last dependency on the path is only a guess. */
   readonly isGuess: boolean;
 };
 
-/** The dependencies of a service. The one at which the topology's flow enters passes requests on to all that users need. */
-const calledBy = (topology: Topology, name: ServiceName): readonly Dependency[] => {
-  const behind = topology.flow[0]?.to === name ? topology.services : [];
-  const needed = behind.filter(({ impact }) => impact.some(({ severity }) => severity === 'lost'));
+/**
+ * The direct dependencies of a service. The service at which requests enter the cluster is also taken to call every
+ * service whose failure costs users a capability.
+ */
+const directDependencies = (topology: Topology, name: ServiceName): readonly Dependency[] => {
+  const downstreamServices = topology.flow[0]?.to === name ? topology.services : [];
+  const essentialServices = downstreamServices.filter(({ impact }) =>
+    impact.some(({ severity }) => severity === 'lost'),
+  );
   return [
     ...dependenciesOf(topology, name),
-    ...needed.map((one) => ({ service: one.name, by: 'needs' as const })),
+    ...essentialServices.map((one) => ({ service: one.name, by: 'needs' as const })),
   ];
 };
 
@@ -32,18 +40,19 @@ export const dependencyPaths = (
   cluster: ClusterHealth,
   start: ServiceName,
 ): ReadonlyMap<ServiceName, DependencyPath> => {
-  const known = pathCache(cluster).get(start);
-  if (known !== undefined) return known;
+  const cachedPaths = pathCache(cluster).get(start);
+  if (cachedPaths !== undefined) return cachedPaths;
   const { topology } = cluster;
   const paths = new Map<ServiceName, DependencyPath>([
     [start, { through: [], isLocal: true, isGuess: false }],
   ]);
+  // A breadth-first search: the loop also visits the entries that it adds to the map.
   for (const [name, path] of paths) {
-    const local = serviceByName(topology, name)?.sameNode ?? [];
-    for (const { service, by } of calledBy(topology, name).filter((one) => !paths.has(one.service)))
+    const sameNodeServices = serviceByName(topology, name)?.sameNode ?? [];
+    for (const { service, by } of directDependencies(topology, name).filter((one) => !paths.has(one.service)))
       paths.set(service, {
         through: name === start ? [] : [...path.through, name],
-        isLocal: path.isLocal && local.includes(service),
+        isLocal: path.isLocal && sameNodeServices.includes(service),
         isGuess: by === 'may need',
       });
   }

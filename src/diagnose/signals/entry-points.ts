@@ -1,4 +1,8 @@
-/** Evaluates the checks of a cluster's entry points, which the topology calls doors. Pure. */
+/**
+ * Evaluates the checks of a cluster's entry points, such as a public URL or a virtual IP address. The operator
+ * configures some of them. Others are discovered, and have a `holder`: the node, and perhaps the service, that listens
+ * there. Pure.
+ */
 
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Verdict } from '../../model/cluster-schema.ts';
@@ -11,18 +15,19 @@ import type { Door } from '../../model/topology-schema.ts';
 import { judgeCheck } from '../health/check-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 
-const judgeDoor = (door: Door, { facts, options, atMs }: ClusterHealth) => {
-  const { id } = doorTarget(door);
+const evaluateEntryPoint = (entryPoint: Door, { facts, options, atMs }: ClusterHealth) => {
+  const { id } = doorTarget(entryPoint);
   const check = facts.checks.get(id);
-  const { verdict, reason } = judgeCheck(id, door.title, check, options, atMs).state;
+  const { verdict, reason } = judgeCheck(id, entryPoint.title, check, options, atMs).state;
   const isUnchecked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
-  const state = isUnchecked ? 'unknown' : verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
+  const checkedState = verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
+  const state = isUnchecked ? 'unknown' : checkedState;
   const { lastOk, firstFailure } = check ?? {};
   const changed = { fromMs: lastOk?.atMs ?? facts.startedAtMs, toMs: firstFailure?.atMs ?? atMs };
-  return { ...door, state, reason, changed, hasWorked: lastOk !== undefined } as const;
+  return { ...entryPoint, state, reason, changed, hasWorked: lastOk !== undefined } as const;
 };
 
-export type DoorState = ReturnType<typeof judgeDoor>;
+export type DoorState = ReturnType<typeof evaluateEntryPoint>;
 
 /** The port of an instance that is stopped, starting or in maintenance is expected to be closed. */
 const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
@@ -33,15 +38,18 @@ const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
   return !holder.service || (['ok', 'degraded'].includes(instance?.verdict ?? '') && !isStandby(instance));
 };
 
-/** The best state among the doors of each title. Empty if no node answers, because this host may then be at fault. */
+/**
+ * The best state among the entry points of each title. Empty if no node responds, because this host may then be at
+ * fault.
+ */
 export const doorStates = oncePerCluster((cluster): readonly DoorState[] => {
   const { topology, nodes } = cluster;
   if ([...nodes.values()].every(({ reachable }) => !reachable)) return [];
-  const expected = topology.doors?.filter((door) => shouldBeOpen(door, cluster)) ?? [];
-  return [...Map.groupBy(expected, ({ title }) => title).values()].flatMap((doors) => {
-    const states = doors.map((door) => judgeDoor(door, cluster));
-    const first = (wanted: DoorState['state']) => states.find(({ state }) => state === wanted);
-    return first('works') ?? first('unknown') ?? first('fails') ?? [];
+  const expectedOpen = topology.doors?.filter((entryPoint) => shouldBeOpen(entryPoint, cluster)) ?? [];
+  return [...Map.groupBy(expectedOpen, ({ title }) => title).values()].flatMap((entryPoints) => {
+    const states = entryPoints.map((entryPoint) => evaluateEntryPoint(entryPoint, cluster));
+    const firstInState = (wanted: DoorState['state']) => states.find(({ state }) => state === wanted);
+    return firstInState('works') ?? firstInState('unknown') ?? firstInState('fails') ?? [];
   });
 });
 
@@ -54,7 +62,10 @@ export const doRequestsWork = (cluster: ClusterHealth): boolean => {
 export const hasVerdict = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
   [...services.values()].some(({ verdict }) => verdict === wanted);
 
-/** A discovered door is reported only while it fails and no service behind it is down, which would describe the fault better. */
+/**
+ * A discovered entry point is reported only while it fails and no service behind it is down, which would describe the
+ * fault better.
+ */
 export const reportedDoors = (cluster: ClusterHealth): readonly DoorState[] =>
   doorStates(cluster)
     .filter(
@@ -64,16 +75,19 @@ export const reportedDoors = (cluster: ClusterHealth): readonly DoorState[] =>
     .toSorted((a, b) => a.state.localeCompare(b.state));
 
 export const doorText = ({ title, state, reason, holder }: DoorState): string => {
-  const what = holder === undefined ? title : `Calls to ${title}`;
-  if (state === 'works') return `${what} ${reason?.kind === 'slow' ? 'are slow' : 'work'}.`;
-  return `${what} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
+  const subject = holder === undefined ? title : `Calls to ${title}`;
+  if (state === 'works') return `${subject} ${reason?.kind === 'slow' ? 'are slow' : 'work'}.`;
+  return `${subject} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
 };
 
-/** Describes the doors: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
+/** Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
 export const requestsText = (cluster: ClusterHealth): string =>
   reportedDoors(cluster).map(doorText).join(' ');
 
-/** Whether the service of a discovered door, or one that it needs, is down. A shared address may lead to any service. */
+/**
+ * Whether the service of a discovered entry point, or one that it needs, is down. A shared address may lead to any
+ * service.
+ */
 export const hasOutageBehind = ({ holder }: Pick<Door, 'holder'>, cluster: ClusterHealth): boolean =>
   holder?.service === undefined || holder.moves
     ? hasVerdict(cluster, 'down')
@@ -82,15 +96,18 @@ export const hasOutageBehind = ({ holder }: Pick<Door, 'holder'>, cluster: Clust
       );
 
 /**
- * The instances that serve a door: those of its holder, or of the services with its port. If neither is known, these are
- * the instances of all services for which the topology states an impact on users.
+ * The instances that serve an entry point: those of its holder, or of the services with its port. If neither is known,
+ * these are the instances of all services for which the topology states an impact on users.
  */
 export const instancesBehind = (
   { holder, check }: Door,
   cluster: ClusterHealth,
 ): readonly InstanceState[] => {
   const services = mainServices(cluster.topology);
-  const known = services.filter((one) => one.name === holder?.service || portsOf(one).includes(check.port));
-  const serving = known.length > 0 ? known : services.filter(({ impact }) => impact.length > 0);
-  return serving.flatMap(({ name }) => membersOf(cluster, name));
+  const matchingServices = services.filter(
+    (one) => one.name === holder?.service || portsOf(one).includes(check.port),
+  );
+  const servingServices =
+    matchingServices.length > 0 ? matchingServices : services.filter(({ impact }) => impact.length > 0);
+  return servingServices.flatMap(({ name }) => membersOf(cluster, name));
 };

@@ -63,39 +63,52 @@ const mayBeCausedByOurCheck = ({ perMinute, text }: RepeatingError, { checks }: 
   EMPTY_CONNECTION.text.test(text) &&
   checks.some(({ kind }) => kind === 'tcp');
 
-/** Ranks a line: 0 the service's own error, 1 an error about a peer or client, 2 an access log line, 3 no error. */
-const vaguenessOf = ({ text, isOrdinary }: RepeatingError): number =>
-  isOrdinary ? 3 : ACCESS_STATUS.test(text) ? 2 : Number(blamesPeer({ text }) || isAboutRequest(text));
+/** How little a line says about the cause of a fault. */
+const VAGUENESS = { internalError: 0, peerOrClientError: 1, accessLogLine: 2, noError: 3 };
+
+const vaguenessOf = ({ text, isOrdinary }: RepeatingError): number => {
+  if (isOrdinary) return VAGUENESS.noError;
+  if (ACCESS_STATUS.test(text)) return VAGUENESS.accessLogLine;
+  return blamesPeer({ text }) || isAboutRequest(text) ? VAGUENESS.peerOrClientError : VAGUENESS.internalError;
+};
+
+/** Whether another detector has better evidence about what the line reports. */
+const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHealth): boolean => {
+  // The state of the backends has findings of its own, and says whether such a line still holds.
+  if (instance && isAboutBackend(text) && loggedBackends(cluster, instance)) return true;
+  // Where requests are counted, their failure rate is evaluated instead of single access log lines.
+  const hasTraffic = instanceTraffic(cluster).some((traffic) => traffic.instance === instance);
+  return ACCESS_STATUS.test(text) && (hasTraffic || failingRequests(cluster).length > 0);
+};
 
 /**
  * Returns the repeating errors that no maintenance covers, the most likely cause first. They are sorted by
  * `vaguenessOf`, then by when they began, then by dependency level (dependencies first), then by severity.
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
-  const all = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
+  const nodeErrors = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
     (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
       const service = serviceAt(cluster, node, error.unit);
       const name = service?.name ?? unitLabel(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });
-      const found = { ...error, name, node, instance };
+      const nodeError = { ...error, name, node, instance };
       const isRelevant = service
         ? !mayBeCausedByOurCheck(error, service)
         : foreignUnits(cluster.topology, node).includes(error.unit);
-      // The state of the backends has findings of its own, and says whether such a line still holds.
-      if (instance && isAboutBackend(error.text) && loggedBackends(cluster, instance)) return [];
-      // Where requests are counted, traffic.ts judges their failure rate, so single access log lines are ignored.
-      const hasTraffic = instanceTraffic(cluster).some((one) => one.instance === instance);
-      if (ACCESS_STATUS.test(error.text) && (hasTraffic || failingRequests(cluster).length > 0)) return [];
-      return isRelevant && !maintenanceFor(cluster, errorSubject(found), LOG_ERRORS) ? found : [];
+      if (isReportedElsewhere(nodeError, cluster)) return [];
+      return isRelevant && !maintenanceFor(cluster, errorSubject(nodeError), LOG_ERRORS) ? nodeError : [];
     }),
   );
-  const firstMs = Math.min(...all.flatMap(({ isNew, sinceMs }) => (isNew ? sinceMs : [])), cluster.atMs);
-  const waveOf = ({ sinceMs }: NodeError): number => Math.floor((sinceMs - firstMs) / TOGETHER_MS);
+  const firstMs = Math.min(
+    ...nodeErrors.flatMap(({ isNew, sinceMs }) => (isNew ? sinceMs : [])),
+    cluster.atMs,
+  );
+  const timeSlotOf = ({ sinceMs }: NodeError): number => Math.floor((sinceMs - firstMs) / TOGETHER_MS);
   const levelOf = ({ name }: NodeError): number => serviceByName(cluster.topology, name)?.level ?? 0;
-  return all.toSorted(
+  return nodeErrors.toSorted(
     (one, other) =>
       vaguenessOf(one) - vaguenessOf(other) ||
-      waveOf(one) - waveOf(other) ||
+      timeSlotOf(one) - timeSlotOf(other) ||
       levelOf(one) - levelOf(other) ||
       severityOf(one) - severityOf(other) ||
       one.sinceMs - other.sinceMs ||
@@ -147,8 +160,10 @@ export const readFailureLog: LogReader = (subject, cluster) => {
   // The state of a full disk is more precise than "no space left on device".
   if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
   const { hosts } = cluster.facts;
-  const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
-  return known && 'maybe' in known ? { log, guess: { maybe: known.maybe } } : { log, obstacle: known?.why };
+  const diagnosis = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
+  return diagnosis && 'maybe' in diagnosis
+    ? { log, guess: { maybe: diagnosis.maybe } }
+    : { log, obstacle: diagnosis?.why };
 };
 
 /** An error explains a failure only if the two began within this time of each other, ms. */
@@ -174,12 +189,12 @@ export const isAboutConnection = ({ text }: Pick<RepeatingError, 'text'>): boole
 /** The new errors of watched instances that state a reason. With `effectMs`, only those that began at about that time. */
 export const explainingErrors = (cluster: ClusterHealth, effectMs?: number): readonly NodeError[] => {
   const { startedAtMs } = cluster.facts;
-  const fits = ({ sinceMs }: NodeError): boolean => {
+  const hasMatchingOnset = ({ sinceMs }: NodeError): boolean => {
     if (effectMs === undefined || Math.abs(sinceMs - effectMs) <= SAME_ONSET_MS) return true;
     // What the first polls found may be of any age.
     return sinceMs < effectMs && effectMs >= startedAtMs && effectMs - startedAtMs < SAME_ONSET_MS;
   };
-  return errorsWithReason(cluster).filter(fits);
+  return errorsWithReason(cluster).filter(hasMatchingOnset);
 };
 
 const errorsWithReason = oncePerCluster((cluster) =>
@@ -188,13 +203,14 @@ const errorsWithReason = oncePerCluster((cluster) =>
   ),
 );
 
-/** The message in the instances' own logs that explains their failing checks. `sampled` is their best new error. */
+/** The message in the instances' logs that explains their failing checks. `sampledError` is their best new error. */
 export const explanationOf = (
   instances: readonly InstanceState[],
-  sampled: string | undefined,
+  sampledError: string | undefined,
   cluster: ClusterHealth,
 ): string | undefined => {
-  if (sampled !== undefined && explainsFailure({ text: sampled, priority: INFO })) return sampled;
+  if (sampledError !== undefined && explainsFailure({ text: sampledError, priority: INFO }))
+    return sampledError;
   const [error] = instances.flatMap((one) =>
     explainingErrors(cluster, one.sinceMs).filter(({ instance }) => instance === one),
   );

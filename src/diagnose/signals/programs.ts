@@ -9,17 +9,21 @@ const STOPPED_MAX_AGE_MS = 3_600_000;
 
 /** The programs, such as containers, of each node whose ssh connection is up. */
 export const programsByNode = ({ facts }: ClusterHealth) =>
-  [...facts.programs].filter(([node, all]) => all.length > 0 && facts.links.get(node)?.state === 'up');
+  [...facts.programs].filter(
+    ([node, programs]) => programs.length > 0 && facts.links.get(node)?.state === 'up',
+  );
 
 /** Returns one line per recently stopped program, newest first. A stop may be intended, so it is not a fault. */
 export const stoppedProgramLines = (cluster: ClusterHealth): readonly string[] =>
   programsByNode(cluster)
-    .flatMap(([node, all]) => all.map((one) => ({ ...one, node, ageMs: cluster.atMs - (one.sinceMs ?? 0) })))
+    .flatMap(([node, programs]) =>
+      programs.map((program) => ({ ...program, node, ageMs: cluster.atMs - (program.sinceMs ?? 0) })),
+    )
     .filter(({ state, ageMs }) => state === 'cycling' || (state === 'stopped' && ageMs < STOPPED_MAX_AGE_MS))
     .toSorted((a, b) => a.ageMs - b.ageMs)
-    .map(({ node, ageMs, ...one }) => {
-      if (one.state === 'cycling')
-        return `${programLabel(one)} on ${node} ends and starts again regularly; Docker shows its exit code only to root`;
-      const end = one.end ? ` (${one.end})` : '';
-      return `${programLabel(one)} on ${node} stopped ${formatAge(ageMs)} ago${end}`;
+    .map(({ node, ageMs, ...program }) => {
+      if (program.state === 'cycling')
+        return `${programLabel(program)} on ${node} ends and starts again regularly; Docker shows its exit code only to root`;
+      const end = program.end ? ` (${program.end})` : '';
+      return `${programLabel(program)} on ${node} stopped ${formatAge(ageMs)} ago${end}`;
     });

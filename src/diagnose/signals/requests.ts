@@ -13,6 +13,11 @@ import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
 /** A service counts as down if at least this share (0 to 1) of its requests fails. */
 export const OUTAGE_SHARE = 0.25;
 
+/** The same share for requests whose clients give up, which they also do after every long poll. */
+const ABANDONED_OUTAGE_SHARE = 0.9;
+/** A service with a smaller share of failures counts as free of errors. */
+const NEGLIGIBLE_SHARE = 0.01;
+const MIN_WEIGHT_PER_SECOND = 0.01;
 const MAX_NAMED_PATHS = 2;
 
 type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
@@ -32,11 +37,14 @@ export const trafficByService = (cluster: ClusterHealth) =>
   Map.groupBy(instanceTraffic(cluster), ({ instance }) => instance.service);
 
 /** The share of failed requests on all these instances together. */
-export const failedShareOf = (all: readonly Pick<UnitTraffic, 'perSecond' | 'failedShare'>[]): number => {
+export const failedShareOf = (members: readonly Pick<UnitTraffic, 'perSecond' | 'failedShare'>[]): number => {
   // During a hang, few requests are logged, and none may be recent.
-  const weights = all.map(({ perSecond }) => Math.max(perSecond, 0.01));
-  const failed = all.reduce((sum, { failedShare }, at) => sum + failedShare * (weights[at] ?? 0), 0);
-  return failed / (weights.reduce((sum, weight) => sum + weight, 0) || 1);
+  const weights = members.map(({ perSecond }) => Math.max(perSecond, MIN_WEIGHT_PER_SECOND));
+  const weightedFailures = members.reduce(
+    (sum, { failedShare }, index) => sum + failedShare * (weights[index] ?? 0),
+    0,
+  );
+  return weightedFailures / (weights.reduce((sum, weight) => sum + weight, 0) || 1);
 };
 
 /** The failing requests of one service. `share` is that of all its instances together. */
@@ -47,22 +55,21 @@ export type FailingRequests = {
   readonly failures: readonly (RequestFailure & { readonly instance: InstanceState })[];
 };
 
-const worksSomewhere = (path: string, all: readonly UnitTraffic[]): boolean =>
-  all.some(({ workingPaths }) => workingPaths.includes(path));
+const worksSomewhere = (path: string, members: readonly UnitTraffic[]): boolean =>
+  members.some(({ workingPaths }) => workingPaths.includes(path));
 
 /** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
 const isOutage = (
   { standing, path, outcome }: RequestFailure,
-  own: UnitTraffic,
-  all: readonly UnitTraffic[],
+  traffic: UnitTraffic,
+  members: readonly UnitTraffic[],
 ): boolean => {
   if (standing === 'suspected' || standing === 'extra') return false;
-  // A client closes the connection after every long poll.
-  const minShare = outcome === 'abandoned' ? 0.9 : OUTAGE_SHARE;
-  if (standing === 'new' || (standing === 'always' && own.failedShare >= minShare)) return true;
+  const minShare = outcome === 'abandoned' ? ABANDONED_OUTAGE_SHARE : OUTAGE_SHARE;
+  if (standing === 'new' || (standing === 'always' && traffic.failedShare >= minShare)) return true;
   return worksSomewhere(
     path,
-    all.filter((other) => other !== own),
+    members.filter((other) => other !== traffic),
   );
 };
 
@@ -78,22 +85,22 @@ const isSameFailure = (server: FailingRequests, proxy: FailingRequests, cluster:
 
 /** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
 export const failingRequests = oncePerCluster((cluster): readonly FailingRequests[] => {
-  const failing = [...trafficByService(cluster)].flatMap(([service, all]): FailingRequests | [] => {
-    const failures = all.flatMap((own) =>
-      own.failures
-        .filter((one) => isOutage(one, own, all))
-        .map((one) => ({
-          ...one,
-          instance: own.instance,
-          hasNeverWorked: one.hasNeverWorked && !worksSomewhere(one.path, all),
+  const failing = [...trafficByService(cluster)].flatMap(([service, members]): FailingRequests | [] => {
+    const failures = members.flatMap((traffic) =>
+      traffic.failures
+        .filter((failure) => isOutage(failure, traffic, members))
+        .map((failure) => ({
+          ...failure,
+          instance: traffic.instance,
+          hasNeverWorked: failure.hasNeverWorked && !worksSomewhere(failure.path, members),
         })),
     );
-    const sinceMs = Math.min(...failures.map((one) => one.sinceMs));
-    return failures.length === 0 ? [] : { service, share: failedShareOf(all), sinceMs, failures };
+    const sinceMs = Math.min(...failures.map((failure) => failure.sinceMs));
+    return failures.length === 0 ? [] : { service, share: failedShareOf(members), sinceMs, failures };
   });
   return failing
     .filter((proxy) => !failing.some((server) => isSameFailure(server, proxy, cluster)))
-    .toSorted((one, other) => other.share - one.share);
+    .toSorted((failure, other) => other.share - failure.share);
 });
 
 /** Whether the outcome means that something has not answered in time. */
@@ -113,16 +120,18 @@ const PREDICATES: ReadonlyMap<string, readonly [singular: string, plural: string
  * never worked is not named.
  */
 export const failuresText = (failures: readonly RequestFailure[]): string => {
-  const ranked = failures.toSorted((one, other) => other.count - one.count);
-  const { outcome = '' } = ranked[0] ?? {};
+  const commonestFirst = failures.toSorted((one, other) => other.count - one.count);
+  const { outcome = '' } = commonestFirst[0] ?? {};
   const [singular, verb] = PREDICATES.get(outcome) ?? [`returns ${outcome}`, `return ${outcome}`];
-  const paths = [...new Set(ranked.flatMap(({ path, hasNeverWorked }) => (!hasNeverWorked && path) || []))];
+  const paths = [
+    ...new Set(commonestFirst.flatMap(({ path, hasNeverWorked }) => (!hasNeverWorked && path) || [])),
+  ];
   if (paths.length === 0)
-    return `${ranked.some(({ hasNeverWorked }) => hasNeverWorked) ? 'unfamiliar' : 'several'} paths ${verb}`;
-  const more =
+    return `${commonestFirst.some(({ hasNeverWorked }) => hasNeverWorked) ? 'unfamiliar' : 'several'} paths ${verb}`;
+  const moreText =
     paths.length > MAX_NAMED_PATHS ? ` and ${plural(paths.length - MAX_NAMED_PATHS, 'more path')}` : '';
-  const named = paths.slice(0, MAX_NAMED_PATHS).join(more ? ', ' : ' and ');
-  return `${named}${more} ${paths.length === 1 ? singular : verb}`;
+  const pathsText = paths.slice(0, MAX_NAMED_PATHS).join(moreText ? ', ' : ' and ');
+  return `${pathsText}${moreText} ${paths.length === 1 ? singular : verb}`;
 };
 
 export const isOnlySlow = ({ failures }: FailingRequests): boolean =>
@@ -142,12 +151,12 @@ const durationText = (failing: FailingRequests, cluster: ClusterHealth): string 
 /** "48 % of requests fail since 14:02: /checkout returns 502 (nginx on node02)". */
 export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHealth): string => {
   const { service, share, sinceMs, failures } = failing;
-  const since = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
+  const sinceText = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
   const nodes = [...new Set(failures.map(({ instance }) => instance.node))];
-  const where = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
-  const what = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
-  const earlier = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
-  return `${what} since ${since}${earlier}: ${failuresText(failures)}${durationText(failing, cluster)} (${where})`;
+  const location = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
+  const shareText = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
+  const earlierNote = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
+  return `${shareText} since ${sinceText}${earlierNote}: ${failuresText(failures)}${durationText(failing, cluster)} (${location})`;
 };
 
 /** The traffic of the service that users call, which is taken to be the highest one that logs requests. */
@@ -162,10 +171,12 @@ export const frontTraffic = (cluster: ClusterHealth) => {
 export const trafficText = (cluster: ClusterHealth): string | undefined => {
   const front = frontTraffic(cluster);
   // Requests that hang are not logged, so success is claimed only if no instance has failures or has stopped logging.
-  const isDoubtful = instanceTraffic(cluster).some(({ failures, silence }) => failures.length > 0 || silence);
+  const hasWarningSigns = instanceTraffic(cluster).some(
+    ({ failures, silence }) => failures.length > 0 || silence,
+  );
   if (front?.all.some(({ isIncomplete, singleClientShare }) => isIncomplete || singleClientShare))
     return undefined;
-  if (!front?.perSecond || isDoubtful || failedShareOf(front.all) >= 0.01) return undefined;
+  if (!front?.perSecond || hasWarningSigns || failedShareOf(front.all) >= NEGLIGIBLE_SHARE) return undefined;
   const title = serviceTitle(cluster.topology, front.service);
   return `${title} answers ${formatRate(front.perSecond)} requests a second without server errors.`;
 };

@@ -1,4 +1,8 @@
-/** Finds where the time goes: follows the waiting connections from each slow instance to those that it calls. Pure. */
+/**
+ * Finds where the time goes: follows the waiting connections from each slow instance to those that it calls. A delay
+ * is a sign that an instance is slow (delays.ts). A wait is a set of its TCP connections that await a response from
+ * one peer. A node has a baseline once its usual waits are known. Pure.
+ */
 
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -46,9 +50,11 @@ export const nodeAtAddress = (
 
 const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
   const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
-  const byTopology = cluster.topology.services.filter((service) => portsOf(service).includes(port));
-  const [expected] = byTopology.flatMap(({ name }) => instanceAt(cluster, { service: name, node }) ?? []);
-  return instanceOfUnit(cluster, node, unit) ?? expected;
+  const servicesWithPort = cluster.topology.services.filter((service) => portsOf(service).includes(port));
+  const [declaredInstance] = servicesWithPort.flatMap(
+    ({ name }) => instanceAt(cluster, { service: name, node }) ?? [],
+  );
+  return instanceOfUnit(cluster, node, unit) ?? declaredInstance;
 };
 
 export const runsContainers = ({ facts }: ClusterHealth, { node, unit }: InstanceState): boolean =>
@@ -67,31 +73,32 @@ const observedHops = oncePerCluster((cluster) => {
 });
 
 /** Whether a wait can account for the delay. Without a baseline, it must be told from a long poll in other ways. */
-const accountsFor = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHealth): boolean => {
+const explainsDelay = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHealth): boolean => {
   const { count, requests = count, waitMs = 0, isConnecting } = wait;
-  const isStuck = from === delay.instance && delay.source === 'queue';
+  const hasAcceptQueue = from === delay.instance && delay.source === 'queue';
   const continuesWait =
     from !== delay.instance &&
     delay.source !== 'errors' &&
     hasBaseline(cluster, from) &&
     waitMs >= SEVERE_WAIT_MS / 2;
-  if (requests < 2 && !isStuck && !continuesWait) return false;
+  // A single waiting request counts only if others queue up behind it, or if a slow caller leads to it.
+  if (requests < 2 && !hasAcceptQueue && !continuesWait) return false;
   if (isConnecting) return true;
   if (wait.hasProgress && waitMs < SEVERE_WAIT_MS) return false;
   if (delay.source === 'errors' && waitMs < SEVERE_WAIT_MS) return false;
   if (hasBaseline(cluster, from)) return true;
   // The clients of a coordination service keep a watch or two open.
   const isWatch = to?.verdict === 'ok' && cluster.services.get(to.service)?.quorum && count <= 2;
-  return isStuck || (!isWatch && waitMs < cluster.atMs - delay.sinceMs + SUBSCRIPTION_MS);
+  return hasAcceptQueue || (!isWatch && waitMs < cluster.atMs - delay.sinceMs + SUBSCRIPTION_MS);
 };
 
-const waitedMs = ({ wait: { count, waitMs } }: Hop): number => count * (waitMs || SEVERE_WAIT_MS);
+const totalWaitMs = ({ wait: { count, waitMs } }: Hop): number => count * (waitMs || SEVERE_WAIT_MS);
 
 /** The waits of an instance for the one service or peer at which it loses the most time. */
 const mainHops = (instance: InstanceState, delay: Delay, cluster: ClusterHealth): readonly Hop[] => {
   const hops = (observedHops(cluster).get(instance) ?? [])
-    .filter((hop) => accountsFor(hop, delay, cluster))
-    .toSorted((a, b) => waitedMs(b) - waitedMs(a));
+    .filter((hop) => explainsDelay(hop, delay, cluster))
+    .toSorted((a, b) => totalWaitMs(b) - totalWaitMs(a));
   return hops.filter(
     ({ to }, index) => index === 0 || (to !== undefined && to.service === hops[0]?.to?.service),
   );
@@ -116,8 +123,8 @@ export const waitStates = oncePerCluster((cluster): ReadonlyMap<InstanceState, W
     if (states.has(instance)) return;
     const hops = mainHops(instance, delay, cluster);
     states.set(instance, { delay, hops });
-    const next = hops.length > 0 ? hops.flatMap(({ to }) => to ?? []) : localBackends(instance, cluster);
-    for (const other of next) visit(other, delay);
+    const callees = hops.length > 0 ? hops.flatMap(({ to }) => to ?? []) : localBackends(instance, cluster);
+    for (const other of callees) visit(other, delay);
   };
   const strongestFirst = sortByScores(delaysOf(cluster), ({ isHarmful, source }) => [
     Number(isHarmful),
@@ -127,7 +134,7 @@ export const waitStates = oncePerCluster((cluster): ReadonlyMap<InstanceState, W
   return states;
 });
 
-/** The waits for each instance. */
+/** The hops by the instance that they wait for. The key `undefined` holds those to peers that are not watched. */
 export const waitsFor = oncePerCluster((cluster) =>
   Map.groupBy(
     [...waitStates(cluster).values()].flatMap(({ hops }) => hops),
@@ -137,18 +144,18 @@ export const waitsFor = oncePerCluster((cluster) =>
 
 /** The instances on the way of slow requests and their dependencies, by node. */
 const suspectsByNode = oncePerCluster((cluster) => {
-  const slow = groupsOf([...waitStates(cluster)], ([{ service }]) => service).flatMap((same) =>
-    same.slice(0, SAMPLED_INSTANCES),
+  const sampledStates = groupsOf([...waitStates(cluster)], ([{ service }]) => service).flatMap((group) =>
+    group.slice(0, SAMPLED_INSTANCES),
   );
-  const all = slow.flatMap(([slowInstance, { delay }]) => {
-    const needed = allDependencies(cluster.topology, slowInstance.service).flatMap((name) =>
+  const suspects = sampledStates.flatMap(([slowInstance, { delay }]) => {
+    const dependencies = allDependencies(cluster.topology, slowInstance.service).flatMap((name) =>
       membersOf(cluster, name).filter(
         ({ node }, index) => node === slowInstance.node || index < SAMPLED_INSTANCES,
       ),
     );
-    return [slowInstance, ...needed].map((instance) => ({ instance, isHarmful: delay.isHarmful }));
+    return [slowInstance, ...dependencies].map((instance) => ({ instance, isHarmful: delay.isHarmful }));
   });
-  return Map.groupBy(all, ({ instance }) => instance.node);
+  return Map.groupBy(suspects, ({ instance }) => instance.node);
 });
 
 export const suspicionOf = (cluster: ClusterHealth, node: NodeName): Suspicion => {
@@ -157,7 +164,7 @@ export const suspicionOf = (cluster: ClusterHealth, node: NodeName): Suspicion =
   return suspects.some(({ isHarmful }) => isHarmful) ? 'harmful' : 'unusual';
 };
 
-/** The running units of a node for which the costly signals are worth reading. */
+/** The running units of a node that may hold up slow requests. The costly measurements are limited to them. */
 export const suspectUnitsOn = (cluster: ClusterHealth, node: NodeName): readonly UnitName[] => [
   ...new Set(
     suspectsByNode(cluster)

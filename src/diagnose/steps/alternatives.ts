@@ -22,13 +22,13 @@ const downMembers = (cluster: Cluster, service: ServiceName): readonly InstanceS
 
 /** Follows the chain of instances that wait for each other to its end. */
 const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
-  const seen = new Set<InstanceId>();
+  const visitedIds = new Set<InstanceId>();
   let root = blocker;
   while (root.node !== undefined) {
     const id = instanceId(root.service, root.node);
     const next = cluster.instances.get(id)?.blockedBy;
-    if (next === undefined || seen.has(id)) break;
-    seen.add(id);
+    if (next === undefined || visitedIds.has(id)) break;
+    visitedIds.add(id);
     root = next;
   }
   return root;
@@ -64,12 +64,12 @@ export const loneLeader = (service: ServiceName, cluster: Cluster): InstanceStat
 type Suggestion = {
   readonly text: string;
   /** The instance to restart first; absent when the suggestion is no restart, or its node is not known. */
-  readonly instead?: InstanceId;
+  readonly restartTarget?: InstanceId;
 };
 
-const restartFirst = (service: ServiceName, node: NodeName | undefined, why: string): Suggestion => ({
-  text: `restart ${service}${node === undefined ? '' : ` on ${node}`} first: ${why}`,
-  instead: node === undefined ? undefined : instanceId(service, node),
+const restartFirst = (service: ServiceName, node: NodeName | undefined, reason: string): Suggestion => ({
+  text: `restart ${service}${node === undefined ? '' : ` on ${node}`} first: ${reason}`,
+  restartTarget: node === undefined ? undefined : instanceId(service, node),
 });
 
 const fixFirst = ({ first, why }: Obstacle): Suggestion => ({
@@ -77,21 +77,19 @@ const fixFirst = ({ first, why }: Obstacle): Suggestion => ({
 });
 
 /** The first failed requirement, such as a mount, of a stopped unit that the plan would start. */
-const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
+const failedRequirement = ({ target, units, starts }: Plan, cluster: Cluster) =>
   [...cluster.instances.values()].flatMap(({ node, unit, reason }) =>
     node === target.node && reason?.kind === 'stopped' && unit && [...units, ...starts].includes(unit.unit)
       ? (missingUnit(cluster.facts, node, unit.unit) ?? [])
       : [],
   )[0];
 
-const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
-  const { target, verb } = plan;
-  const missing = missingFor(plan, cluster);
-  if (missing !== undefined) return fixFirst(missing);
-  // Only restarts get further suggestions: a stop is the operator's own decision, and a start brings up what it needs.
-  if (target.kind !== 'instance' || (verb !== 'restart' && verb !== 'rerun')) return undefined;
+type Target = Pick<InstanceState, 'service' | 'node'>;
+
+/** Suggests a manual repair if the instance has a fault that a restart does not fix. */
+const repairBeforeRestart = (target: Target, plan: Plan, cluster: Cluster): Suggestion | undefined => {
   const instance = instanceAt(cluster, target);
-  if ((instance?.certificateNotAfterMs ?? cluster.atMs + 1) <= cluster.atMs) {
+  if ((instance?.certificateNotAfterMs ?? Infinity) <= cluster.atMs) {
     return { text: `put a new certificate on ${target.node} first: a restart alone does not help` };
   }
   const group = cluster.services.get(target.service) ?? {};
@@ -102,27 +100,49 @@ const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
     };
   }
   const obstacle = diskObstacle(instance?.reason) ?? obstacleOn(cluster.facts, target.node, plan.unit);
-  if (obstacle !== undefined) return fixFirst(obstacle);
-  const lacks = cluster.services.get(target.service)?.lacks;
-  if (lacks !== undefined) {
-    const [down] = downMembers(cluster, lacks);
+  return obstacle && fixFirst(obstacle);
+};
+
+/** Suggests repairing the dependency without which the instance cannot work. */
+const dependencyFirst = (target: Target, cluster: Cluster): Suggestion | undefined => {
+  const missingDependency = cluster.services.get(target.service)?.lacks;
+  if (missingDependency !== undefined) {
+    const [down] = downMembers(cluster, missingDependency);
     return down === undefined
-      ? { text: `look at ${lacks} first: it does not work, and ${target.service} needs it` }
-      : restartFirst(lacks, down.node, `it is down, and ${target.service} needs it`);
+      ? { text: `look at ${missingDependency} first: it does not work, and ${target.service} needs it` }
+      : restartFirst(missingDependency, down.node, `it is down, and ${target.service} needs it`);
   }
-  const blocker = instance?.blockedBy;
+  const blocker = instanceAt(cluster, target)?.blockedBy;
   if (blocker !== undefined) {
     const root = lastBlocker(cluster, blocker);
     const down = downMembers(cluster, root.service);
     const node = root.node ?? (down.find((one) => one.node === target.node) ?? down[0])?.node;
     return restartFirst(root.service, node, `${target.service} waits for it`);
   }
-  for (const { service, now, during } of plan.quorum) {
+  return undefined;
+};
+
+/** If the restart costs a vote, suggests first bringing back a voter that is already down. */
+const downVoterFirst = ({ target, quorum }: Plan, cluster: Cluster): Suggestion | undefined => {
+  for (const { service, now, during } of quorum) {
     if (during >= now) continue;
-    const other = downMembers(cluster, service).find((one) => isVoter(one) && one.node !== target.node);
-    if (other !== undefined) return restartFirst(service, other.node, 'it is already down');
+    const downVoter = downMembers(cluster, service).find((one) => isVoter(one) && one.node !== target.node);
+    if (downVoter !== undefined) return restartFirst(service, downVoter.node, 'it is already down');
   }
   return undefined;
+};
+
+const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
+  const { target, verb } = plan;
+  const requirement = failedRequirement(plan, cluster);
+  if (requirement !== undefined) return fixFirst(requirement);
+  // Only restarts get further suggestions: a stop is the operator's own decision, and a start brings up what it needs.
+  if (target.kind !== 'instance' || (verb !== 'restart' && verb !== 'rerun')) return undefined;
+  return (
+    repairBeforeRestart(target, plan, cluster) ??
+    dependencyFirst(target, cluster) ??
+    downVoterFirst(plan, cluster)
+  );
 };
 
 /** The suggestion as one line; undefined when nothing is safer than the plan. */
@@ -136,5 +156,5 @@ export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string |
   const ids = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
   return plans
     .flatMap((plan) => findSafer(plan, cluster) ?? [])
-    .find(({ instead }) => instead === undefined || !ids.has(instead))?.text;
+    .find(({ restartTarget }) => restartTarget === undefined || !ids.has(restartTarget))?.text;
 };

@@ -17,9 +17,9 @@ import { atService, type Proposal } from './proposal.ts';
 /** Only the last run that has logged anything counts, because the server may have left its group since an older one. */
 const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: RegExp): boolean => {
   if (unit === undefined) return false;
-  const streamed = logLinesOn(cluster, node, unit.unit);
-  const sampled = sampleOn(cluster.facts, node, unit.unit)?.lines ?? [];
-  const lines = [...sampled, ...streamed].filter(({ from }) => from === 'unit');
+  const streamedLines = logLinesOn(cluster, node, unit.unit);
+  const sampledLines = sampleOn(cluster.facts, node, unit.unit)?.lines ?? [];
+  const lines = [...sampledLines, ...streamedLines].filter(({ from }) => from === 'unit');
   const lastRun = lines.at(-1)?.invocation;
   return lines.some(({ invocation, text }) => invocation === lastRun && pattern.test(text));
 };
@@ -81,7 +81,7 @@ const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] =>
   const [first] = members;
   if (cause === undefined || first === undefined) return [];
   const position = atService(cluster.topology.services.indexOf(service));
-  return (service.bootstrap?.steps ?? []).map((step, index, all) => ({
+  return (service.bootstrap?.steps ?? []).map((step, index, steps) => ({
     id: `bootstrap ${service.name} ${index + 1}`,
     cause: cause.id,
     about: instanceSubject(first),
@@ -89,17 +89,17 @@ const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] =>
     why: step.how,
     lastResort: false,
     nodes: members.map(({ node }) => node),
-    ...(index === all.length - 1
+    ...(index === steps.length - 1
       ? { position, brings: members }
       : { position: { ...position, phase: 'prepare' }, brings: [] }),
   }));
 };
 
 /** Whether the procedure replaces the step. The removal of a known obstacle, such as a full disk, is still needed. */
-const isReplaced = (cluster: Cluster, { name }: Service, one: Proposal): boolean => {
-  if (one.position.phase === 'prepare' && !one.isVague) return false;
-  if (one.brings.length > 0) return one.brings.every(({ service }) => service === name);
-  const cause = cluster.causes.find(({ id }) => id === one.cause);
+const isReplaced = (cluster: Cluster, { name }: Service, proposal: Proposal): boolean => {
+  if (proposal.position.phase === 'prepare' && !proposal.isVague) return false;
+  if (proposal.brings.length > 0) return proposal.brings.every(({ service }) => service === name);
+  const cause = cluster.causes.find(({ id }) => id === proposal.cause);
   return cause?.subjects.every((subject) => 'service' in subject && subject.service === name) === true;
 };
 
@@ -108,8 +108,8 @@ export const withBootstraps = (cluster: Cluster, proposals: readonly Proposal[])
   cluster.topology.services
     .filter((service) => needsBootstrap(cluster, service))
     .reduce(
-      (all, service) => [
-        ...all.filter((one) => !isReplaced(cluster, service, one)),
+      (steps, service) => [
+        ...steps.filter((one) => !isReplaced(cluster, service, one)),
         ...procedureOf(cluster, service),
       ],
       proposals,

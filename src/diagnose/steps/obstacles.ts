@@ -47,9 +47,9 @@ const CLD_EXITED = 1;
 
 /** The manual step for a unit that the OOM killer has ended. */
 const memoryRemedy = (memory: UnitMemory | undefined): string => {
-  const reached = reachedLimit(memory);
-  if (reached !== undefined) {
-    return reached.slice === undefined ? 'raise MemoryMax=' : `raise MemoryMax= of ${reached.slice}`;
+  const limit = reachedLimit(memory);
+  if (limit !== undefined) {
+    return limit.slice === undefined ? 'raise MemoryMax=' : `raise MemoryMax= of ${limit.slice}`;
   }
   // Before systemd 255, nothing shows whether the unit's limit or the node's memory was used up.
   const isAmbiguous = memory?.limit !== undefined && memory.peak === undefined;
@@ -97,13 +97,13 @@ export const knownFailure = (
   const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === CLD_EXITED);
   // After the start, log lines may quote a client's input, so they are weaker evidence.
   const mayHaveServedClients = workedMs(unit) >= STARTUP_MS;
-  const setup = hasExited ? setupError(exitCode, mayHaveServedClients ? [] : lastLines) : undefined;
-  if (setup !== undefined) return setup;
-  const found = knownError(lastLines, mayHaveServedClients);
-  if (found?.ask === undefined || host === undefined) return found;
-  if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
-  const [disk, ...others] = usedUpDisks(host.now);
-  return disk === undefined || others.length > 0 ? found : obstacleOfDisk(disk);
+  const setupFailure = hasExited ? setupError(exitCode, mayHaveServedClients ? [] : lastLines) : undefined;
+  if (setupFailure !== undefined) return setupFailure;
+  const loggedError = knownError(lastLines, mayHaveServedClients);
+  if (loggedError?.ask === undefined || host === undefined) return loggedError;
+  if (loggedError.ask === 'clock') return wrongClock(host, hosts) ?? loggedError;
+  const [disk, ...otherDisks] = usedUpDisks(host.now);
+  return disk === undefined || otherDisks.length > 0 ? loggedError : obstacleOfDisk(disk);
 };
 
 /** The unit's program exits as soon as it is started. Never true for a oneshot, which is meant to end. */
@@ -127,21 +127,21 @@ export const obstacleOf = (
   if (ranOutOfMemory(unit)) {
     return { why: `it was ${resultText(unit)}`, first: memoryRemedy(unit.memory) };
   }
-  const known = knownFailure(unit, lines, host, hosts);
+  const diagnosis = knownFailure(unit, lines, host, hosts);
   // An error that ended a long run may be gone after a restart, unless it is a full disk.
   const restartMayHelp =
     hasFailed(unit) && workedMs(unit) >= STARTUP_MS && knownError(lastWords(unit, lines))?.ask !== 'disks';
   // `hasFailed` is only systemd's state. `gaveUp` means that the program ended by itself and was not killed from
   // outside, so its log explains the failure.
-  if (known !== undefined && !restartMayHelp && (gaveUp(unit, lines) || hasTimedOut(unit)))
-    return 'maybe' in known ? { why: 'it has logged an error', first: READ_LOG } : known;
+  if (diagnosis !== undefined && !restartMayHelp && (gaveUp(unit, lines) || hasTimedOut(unit)))
+    return 'maybe' in diagnosis ? { why: 'it has logged an error', first: READ_LOG } : diagnosis;
   const { restarts = 0 } = unit;
   if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
     return failsAtOnce(unit, lines) ? { why: 'its start fails at once', first: READ_LOG } : undefined;
   }
-  const how = hitStartLimit(unit) ? '' : resultText(unit);
+  const result = hitStartLimit(unit) ? '' : resultText(unit);
   return {
-    why: `${restarts + 1} start attempts have failed${how === '' ? '' : `, ${how}`}`,
+    why: `${restarts + 1} start attempts have failed${result === '' ? '' : `, ${result}`}`,
     first: READ_LOG,
   };
 };
@@ -150,7 +150,7 @@ export const obstacleOf = (
 export const diskObstacle = (reason: Reason | undefined): Obstacle | undefined =>
   reason?.kind === 'host' ? obstacleOfDisk(reason.fault) : undefined;
 
-const DROPPED = /^Dependency failed for |failed with result 'dependency'/u;
+const DEPENDENCY_FAILED = /^Dependency failed for |failed with result 'dependency'/u;
 
 /**
  * Why systemd did not even try to start a unit: something that it requires, such as the mount of its disk, did not
@@ -164,18 +164,21 @@ export const missingUnit = (
   const unit = unitIn(facts.units.get(node), name);
   const { logs, jobEnds } = facts.pushed.get(node) ?? {};
   const lastLine = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
-  const isDropped = lackedDependency(jobEnds?.get(name)) || DROPPED.test(lastLine);
-  if (!isInactive(unit) || !isDropped) return undefined;
+  const hasDependencyFailed = lackedDependency(jobEnds?.get(name)) || DEPENDENCY_FAILED.test(lastLine);
+  if (!isInactive(unit) || !hasDependencyFailed) return undefined;
   // systemd does not say which one it was.
-  const [failed, ...others] = (facts.hosts.get(node)?.now.failedUnits ?? []).filter((one) =>
+  const [failedMount, ...otherMounts] = (facts.hosts.get(node)?.now.failedUnits ?? []).filter((one) =>
     one.endsWith('.mount'),
   );
-  return failed === undefined || others.length > 0
+  return failedMount === undefined || otherMounts.length > 0
     ? {
         why: 'a unit that it requires did not start',
         first: 'start what it requires (systemctl list-dependencies)',
       }
-    : { why: `a requirement failed, and ${failed} is down`, first: `repair ${failed} (systemctl status)` };
+    : {
+        why: `a requirement failed, and ${failedMount} is down`,
+        first: `repair ${failedMount} (systemctl status)`,
+      };
 };
 
 /** The obstacle that keeps a unit of a node down, whether systemd has tried to start it or not. */
@@ -200,14 +203,14 @@ const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefin
   const unit = proposedUnit(cluster, rerun);
   const reason = rerun.brings[0]?.reason;
   // systemd restarts the unit after each crash, so one more start will not help.
-  const crashes =
+  const crashLoop =
     reason?.kind === 'failed' && reason.state === 'crashing'
       ? { why: 'it keeps crashing', first: READ_LOG }
       : undefined;
   const obstacle =
     diskObstacle(reason) ??
     (unit === undefined ? undefined : obstacleOn(cluster.facts, node, unit)) ??
-    crashes;
+    crashLoop;
   if (obstacle === undefined) return undefined;
   return { rerun, obstacle, isRetrying: isActivating(unitOn(cluster, node, unit ?? '')) };
 };
@@ -217,27 +220,27 @@ const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefin
  * restarting the unit by itself.
  */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
-  const blocked = reruns.flatMap((rerun) => blockedRerun(cluster, rerun) ?? []);
-  const manualSteps = groupsOf(blocked, ({ obstacle }) => obstacle.first).map((found) => {
-    const [{ rerun, obstacle }] = found;
+  const blockedReruns = reruns.flatMap((rerun) => blockedRerun(cluster, rerun) ?? []);
+  const manualSteps = groupsOf(blockedReruns, ({ obstacle }) => obstacle.first).map((group) => {
+    const [{ rerun, obstacle }] = group;
     const remedy = obstacle.first;
-    const targets = found.flatMap((each) => each.rerun.action?.target ?? []);
-    const where = instancesText(
+    const targets = group.flatMap((entry) => entry.rerun.action?.target ?? []);
+    const targetsText = instancesText(
       targets.map((target) => ({ service: targetWord(target), node: target.node })),
     );
     return {
       id: `first ${rerun.id}`,
       cause: rerun.cause,
       about: rerun.action?.target,
-      words: `${remedy}${remedy === READ_LOG ? '' : ':'} ${where}`,
+      words: `${remedy}${remedy === READ_LOG ? '' : ':'} ${targetsText}`,
       why: obstacle.why,
       lastResort: false,
       isVague: remedy === READ_LOG,
-      nodes: found.flatMap((each) => each.rerun.nodes),
-      position: before(found.map((each) => each.rerun)),
-      brings: found.flatMap((each) => (each.isRetrying ? each.rerun.brings : [])),
+      nodes: group.flatMap((entry) => entry.rerun.nodes),
+      position: before(group.map((entry) => entry.rerun)),
+      brings: group.flatMap((entry) => (entry.isRetrying ? entry.rerun.brings : [])),
     };
   });
-  const retried = new Set(blocked.flatMap((each) => (each.isRetrying ? [each.rerun] : [])));
-  return [...manualSteps, ...reruns.filter((rerun) => !retried.has(rerun))];
+  const automaticReruns = new Set(blockedReruns.flatMap((entry) => (entry.isRetrying ? [entry.rerun] : [])));
+  return [...manualSteps, ...reruns.filter((rerun) => !automaticReruns.has(rerun))];
 };

@@ -13,30 +13,32 @@ import { isDisabled } from '../../model/unit.ts';
 import type { Proposal } from './proposal.ts';
 
 /** `isGuess` means that the only evidence is a disabled unit on a node that runs the manager. */
-type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
+type UnitManager = { readonly manager: ManagerName; readonly isGuess: boolean };
 
 /** The cluster manager that starts and stops a unit; usually undefined. */
-export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Placer | undefined => {
+export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): UnitManager | undefined => {
   const service = serviceAt(cluster, node, unit.unit);
-  const proved = unit.manager ?? cluster.services.get(service?.name ?? '')?.placed?.manager;
+  const knownManager = unit.manager ?? cluster.services.get(service?.name ?? '')?.placed?.manager;
   const isNotStartedBySystemd = isDisabled(unit) && unit.triggers === undefined;
-  const manager = proved ?? (isNotStartedBySystemd ? managerOn(cluster.facts.units.get(node)) : undefined);
-  return manager && { manager, isGuess: proved === undefined };
+  const manager =
+    knownManager ?? (isNotStartedBySystemd ? managerOn(cluster.facts.units.get(node)) : undefined);
+  return manager && { manager, isGuess: knownManager === undefined };
 };
 
 /** Replaces all starts of each managed service with one manual step. */
 export const leftToManagers = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
   const steps = new Map<string, Proposal>();
-  for (const one of proposals) {
-    const { action, expectedMs: _, ...withoutAction } = one;
+  for (const proposal of proposals) {
+    const { action, expectedMs: _, ...withoutAction } = proposal;
     const target = action?.verb === 'restart' || action?.verb === 'rerun' ? action.target : undefined;
     const unit = target && subjectUnit(cluster, target);
-    const placer = unit && placerOf(cluster, target.node, unit);
-    if (placer === undefined || target?.kind !== 'instance') {
-      steps.set(`${steps.size}`, one);
+    const unitManager = unit && placerOf(cluster, target.node, unit);
+    if (unitManager === undefined || target?.kind !== 'instance') {
+      // Any unique key keeps the step as it is, and in its place.
+      steps.set(`${steps.size}`, proposal);
       continue;
     }
-    const { manager, isGuess } = placer;
+    const { manager, isGuess } = unitManager;
     const id = `manager ${target.service}`;
     const { nodes = [], brings = [] } = steps.get(id) ?? {};
     steps.set(id, {
@@ -46,8 +48,8 @@ export const leftToManagers = (cluster: Cluster, proposals: readonly Proposal[])
       words: `ask ${manager} about ${target.service} (${MANAGERS[manager].status})`,
       why: `${manager} ${isGuess ? 'may place' : 'places'} it: a start from here may run it twice`,
       lastResort: false,
-      nodes: [...nodes, ...one.nodes],
-      brings: [...brings, ...one.brings],
+      nodes: [...nodes, ...proposal.nodes],
+      brings: [...brings, ...proposal.brings],
     });
   }
   return [...steps.values()];

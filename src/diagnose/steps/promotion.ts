@@ -1,6 +1,8 @@
 /**
- * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is no
- * primary may become the primary, and the others then follow its copy, however old that is. Pure.
+ * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is
+ * no primary may become the primary, and the others then follow its copy, however old that is. An instance's `raft`
+ * field holds its role in any kind of group: `leader` is a primary, `follower` a replica, and `candidate` a replica
+ * without a primary. It is undefined while the member reports no role. Pure.
  */
 
 import { ourTimeAt } from '../../facts/node-clock.ts';
@@ -25,9 +27,9 @@ const unitTimeMs = (
   event: 'activeEnterMs' | 'activeExitMs',
 ): number | undefined => (unit?.[event] ? ourTimeAt(facts.clocks.get(node) ?? [], unit[event]) : undefined);
 
-const isRunningOrUnseen = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
+const mayBeRunning = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
 
-const lastAnswerMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
+const lastResponseMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
   Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
 
 /** The role in which a member that is silent now was last seen; undefined if it was never seen in one. */
@@ -39,82 +41,82 @@ const lastRoleOf = ({ facts }: Cluster, { checks, fixedRole }: InstanceState): I
 /** The member may have run unobserved after the last answer of `leader`, and may have accepted writes as primary. */
 const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: InstanceState): boolean => {
   if (member.raft !== undefined) return false;
-  if (isRunningOrUnseen(member) || member.verdict === 'unknown') return true;
+  if (mayBeRunning(member) || member.verdict === 'unknown') return true;
   // A unit without this time has not run since its node booted, but may have run until then.
   const stoppedMs =
     unitTimeMs(cluster, member, 'activeExitMs') ??
     ourTimeAt(cluster.facts.clocks.get(member.node) ?? [], 0) ??
     Infinity;
-  const observedMs = Math.max(lastAnswerMs(cluster, leader), lastAnswerMs(cluster, member));
+  const observedMs = Math.max(lastResponseMs(cluster, leader), lastResponseMs(cluster, member));
   return stoppedMs > observedMs + UNSEEN_INTERVALS * cluster.options.intervalMs;
 };
 
-/** `leader` may have begun its present run without writes that the stopped member `own` has. */
+/** `leader` may have begun its present run without writes that the stopped `member` has. */
 const mayLackDataOf = (
   cluster: Cluster,
   leader: InstanceState,
-  own: InstanceState,
-  isElected: boolean,
+  member: InstanceState,
+  holdsElections: boolean,
 ): boolean => {
-  const stoppedMs = unitTimeMs(cluster, own, 'activeExitMs') ?? lastAnswerMs(cluster, own);
+  const stoppedMs = unitTimeMs(cluster, member, 'activeExitMs') ?? lastResponseMs(cluster, member);
   if ((unitTimeMs(cluster, leader, 'activeEnterMs') ?? -Infinity) <= stoppedMs) return false;
   // An elected primary keeps its data over a restart, so it lacks only what was written while it was down.
   return (
-    !isElected ||
-    (lastRoleOf(cluster, own) !== 'follower' &&
+    !holdsElections ||
+    (lastRoleOf(cluster, member) !== 'follower' &&
       (unitTimeMs(cluster, leader, 'activeExitMs') ?? 0) <= stoppedMs)
   );
 };
 
 /** A hint for an operator who must choose the first member; empty unless one of them clearly stopped last. */
 const stoppedLastHint = (cluster: Cluster, members: readonly InstanceState[]): string => {
-  const [last, ...rest] = members
+  const [last, ...earlierStops] = members
     .map((member) => ({ node: member.node, atMs: unitTimeMs(cluster, member, 'activeExitMs') ?? Number.NaN }))
     .toSorted((one, other) => other.atMs - one.atMs);
   const isClear =
     members.every(({ unit }) => !isUp(unit)) &&
-    rest.every(({ atMs }) => atMs + cluster.options.intervalMs < (last?.atMs ?? 0));
-  return isClear && rest.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
+    earlierStops.every(({ atMs }) => atMs + cluster.options.intervalMs < (last?.atMs ?? 0));
+  return isClear && earlierStops.length > 0 ? ` (a guess: ${last?.node}, which stopped last)` : '';
 };
 
 /** A member that is about to start, and the rest of its group. */
-type Joining = {
+type JoinContext = {
   readonly cluster: Cluster;
   readonly member: InstanceState;
   readonly others: readonly InstanceState[];
   /** An election compares the members' data. Without one, a replica copies whatever its primary has after a restart. */
-  readonly isElected: boolean;
+  readonly holdsElections: boolean;
   /** The group may have members that are not watched. */
-  readonly hasUnseen: boolean;
+  readonly hasUnwatchedMembers: boolean;
 };
 
-const overwrites = ({ service, node }: InstanceState, replicas: readonly InstanceState[]): Safety =>
+const overwriteRisk = ({ service, node }: InstanceState, replicas: readonly InstanceState[]): Safety =>
   unproved(
     `${service} on ${node} may start with less data than its replica on ${sentenceList(replicas.map((one) => one.node))}, or with none, and the replica may then discard its own copy`,
   );
 
 /** Whether the member and the `leaders` were seen as primaries side by side, and it is in no replication group. */
-const isIndependentOf = ({ cluster, member }: Joining, leaders: readonly InstanceState[]): boolean =>
+const isIndependentOf = ({ cluster, member }: JoinContext, leaders: readonly InstanceState[]): boolean =>
   !cluster.services.get(member.service)?.primaries?.group.includes(member.node) &&
   lastRoleOf(cluster, member) === 'leader' &&
-  leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastAnswerMs(cluster, member));
+  leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastResponseMs(cluster, member));
 
-const safetyBesidePrimary = (joining: Joining, leaders: readonly InstanceState[]): Safety => {
-  const { cluster, member, isElected } = joining;
+const safetyWithPrimary = (context: JoinContext, leaders: readonly InstanceState[]): Safety => {
+  const { cluster, member, holdsElections } = context;
   const { service, node } = member;
   const primaries = sentenceList(leaders.map((one) => one.node));
   const role = lastRoleOf(cluster, member);
   // Without an election, nothing tells a former primary that it has been replaced.
-  if (!isElected && role !== 'follower' && role !== 'candidate') {
-    if (isIndependentOf(joining, leaders)) return safe('it is a database of its own');
+  if (!holdsElections && role !== 'follower' && role !== 'candidate') {
+    if (isIndependentOf(context, leaders)) return safe('it is a database of its own');
     return unproved(
       `${service} on ${node} ${role === 'leader' ? 'was a primary, and' : 'is not known to be a replica, and'} may start as a second primary beside ${primaries}: writes would be split between them`,
     );
   }
-  const stale = leaders.find((leader) => mayLackDataOf(cluster, leader, member, isElected));
-  if (stale !== undefined)
+  const staleLeader = leaders.find((leader) => mayLackDataOf(cluster, leader, member, holdsElections));
+  if (staleLeader !== undefined)
     return unproved(
-      `the primary of ${service} on ${stale.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`,
+      `the primary of ${service} on ${staleLeader.node} started after ${node} had stopped, and may have less data: ${node} may then discard its own copy`,
     );
   return member.replica?.hasDiverged
     ? unproved(
@@ -123,7 +125,13 @@ const safetyBesidePrimary = (joining: Joining, leaders: readonly InstanceState[]
     : safe(`it follows the primary on ${primaries}`);
 };
 
-const safetyWithoutPrimary = ({ cluster, member, others, isElected, hasUnseen }: Joining): Safety => {
+const safetyWithoutPrimary = ({
+  cluster,
+  member,
+  others,
+  holdsElections,
+  hasUnwatchedMembers,
+}: JoinContext): Safety => {
   const { service, node } = member;
   const { lastLeader, quorum } = cluster.services.get(service) ?? {};
   // The last primary cannot lead without the votes of others, but it takes part in their election.
@@ -133,8 +141,12 @@ const safetyWithoutPrimary = ({ cluster, member, others, isElected, hasUnseen }:
     return unproved(
       `${lastLeader} was the last primary of ${service}: if ${node} takes over, the writes that only ${lastLeader} has are lost`,
     );
-  if (lastLeader === node && others.length > 0 && !isElected) return overwrites(member, others);
-  if (lastLeader === node && !hasUnseen && !others.some((one) => mayHaveLedSince(cluster, member, one)))
+  if (lastLeader === node && others.length > 0 && !holdsElections) return overwriteRisk(member, others);
+  if (
+    lastLeader === node &&
+    !hasUnwatchedMembers &&
+    !others.some((one) => mayHaveLedSince(cluster, member, one))
+  )
     return safe('it was the last primary');
   return unproved(
     `the last primary of ${service} is not known${stoppedLastHint(cluster, [member, ...others])}: if ${node} takes over with an older copy, the newer writes are lost`,
@@ -142,11 +154,11 @@ const safetyWithoutPrimary = ({ cluster, member, others, isElected, hasUnseen }:
 };
 
 /** A standby with a fixed role neither takes over nor discards its copy, but an operator may have promoted it. */
-const safetyBesideStandbys = ({ cluster, member, others }: Joining): Safety => {
-  const unseen = others.find((one) => mayHaveLedSince(cluster, member, one));
-  if (unseen !== undefined && member.fixedRole !== 'standby')
+const safetyWithStandbys = ({ cluster, member, others }: JoinContext): Safety => {
+  const possiblyPromoted = others.find((one) => mayHaveLedSince(cluster, member, one));
+  if (possiblyPromoted !== undefined && member.fixedRole !== 'standby')
     return unproved(
-      `the standby of ${member.service} on ${unseen.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
+      `the standby of ${member.service} on ${possiblyPromoted.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
     );
   return safe(others.length === 0 ? 'it has the only copy of its data' : 'all other members are standbys');
 };
@@ -158,7 +170,7 @@ const wasDemotedAtRunTime = (cluster: Cluster, member: InstanceState): boolean =
     true;
 
 /** Decides whether the member's start can lose data of its own group. */
-const ownGroupSafety = (cluster: Cluster, member: InstanceState): Safety => {
+const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   const service = serviceByName(cluster.topology, member.service);
   if (service === undefined || !isAsync(service))
     return safe('it belongs on this node, and is not known to replicate asynchronously');
@@ -166,37 +178,47 @@ const ownGroupSafety = (cluster: Cluster, member: InstanceState): Safety => {
     return unproved(
       `${service.name} on ${member.node} became a replica only at run time: unless that was saved, it starts as a second primary`,
     );
-  if (isRunningOrUnseen(member) && (member.raft !== undefined || passesChecks(member)))
+  if (mayBeRunning(member) && (member.raft !== undefined || passesChecks(member)))
     return safe('it is part of its group already');
   const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);
-  const hasUnseen = hasUnseenPeers(cluster, service.name) || unreadNodes(cluster).length > 0;
-  const joining = { cluster, member, others, hasUnseen, isElected: service.quorum !== undefined };
-  if (!hasUnseen && others.every(({ fixedRole }) => fixedRole === 'standby'))
-    return safetyBesideStandbys(joining);
+  const hasUnwatchedMembers = hasUnseenPeers(cluster, service.name) || unreadNodes(cluster).length > 0;
+  const context = {
+    cluster,
+    member,
+    others,
+    hasUnwatchedMembers,
+    holdsElections: service.quorum !== undefined,
+  };
+  if (!hasUnwatchedMembers && others.every(({ fixedRole }) => fixedRole === 'standby'))
+    return safetyWithStandbys(context);
   const replicasWithoutPrimary = others.filter(({ raft }) => raft === 'candidate');
-  if (!joining.isElected && replicasWithoutPrimary.length > 0)
-    return overwrites(member, replicasWithoutPrimary);
-  const leaders = others.filter((one) => one.raft === 'leader' && isRunningOrUnseen(one));
-  return leaders.length > 0 ? safetyBesidePrimary(joining, leaders) : safetyWithoutPrimary(joining);
+  if (!context.holdsElections && replicasWithoutPrimary.length > 0)
+    return overwriteRisk(member, replicasWithoutPrimary);
+  const leaders = others.filter((one) => one.raft === 'leader' && mayBeRunning(one));
+  return leaders.length > 0 ? safetyWithPrimary(context, leaders) : safetyWithoutPrimary(context);
 };
 
 /** Starting a service that holds a group's leader lock, such as etcd, may let a stale replica be promoted. */
-const electionHazard = (cluster: Cluster, store: ServiceName): string | undefined => {
-  if (['ok', 'degraded'].includes(cluster.services.get(store)?.verdict ?? '')) return undefined;
-  for (const { service } of dependentsOf(cluster.topology, store)) {
-    const last = cluster.services.get(service)?.lastLeader;
+const electionHazard = (cluster: Cluster, lockService: ServiceName): string | undefined => {
+  if (['ok', 'degraded'].includes(cluster.services.get(lockService)?.verdict ?? '')) return undefined;
+  for (const { service } of dependentsOf(cluster.topology, lockService)) {
+    const lastLeader = cluster.services.get(service)?.lastLeader;
     const candidates = membersOf(cluster, service).filter(({ raft }) => raft !== undefined);
-    if (last && candidates.length > 0 && candidates.every(({ replica }) => replica?.missed === last))
-      return `once ${store} works, a replica of ${service} may take over: the writes that only ${last} has are then lost`;
+    if (
+      lastLeader &&
+      candidates.length > 0 &&
+      candidates.every(({ replica }) => replica?.missed === lastLeader)
+    )
+      return `once ${lockService} works, a replica of ${service} may take over: the writes that only ${lastLeader} has are then lost`;
   }
   return undefined;
 };
 
 /** Says why a start of the member loses no data, or else which data it may lose. The text is stable between polls. */
 export const startSafety = (cluster: Cluster, member: InstanceState): Safety => {
-  const ofGroup = joinSafety(cluster, member) ?? ownGroupSafety(cluster, member);
-  const hazard = ofGroup.isSafe ? electionHazard(cluster, member.service) : undefined;
-  return hazard === undefined ? ofGroup : unproved(hazard);
+  const groupSafety = joinSafety(cluster, member) ?? replicationSafety(cluster, member);
+  const hazard = groupSafety.isSafe ? electionHazard(cluster, member.service) : undefined;
+  return hazard === undefined ? groupSafety : unproved(hazard);
 };
 
 /** Describes the data that may be lost if the member starts now; undefined if none. */
@@ -221,11 +243,13 @@ export const thawHazard = (cluster: Cluster, member: InstanceState): string | un
  * Forecasts the cluster after these instances have started, with each former primary among them leading again. Later
  * steps of the same plan are evaluated against the result. Returns the same object if none was a primary.
  */
-export const withLeadersBack = (cluster: Cluster, started: readonly InstanceState[]): Cluster => {
-  const back = started.filter((one) => isAwaitedLeader(cluster, one) && startSafety(cluster, one).isSafe);
-  if (back.length === 0) return cluster;
+export const withLeadersBack = (cluster: Cluster, startedInstances: readonly InstanceState[]): Cluster => {
+  const returningLeaders = startedInstances.filter(
+    (one) => isAwaitedLeader(cluster, one) && startSafety(cluster, one).isSafe,
+  );
+  if (returningLeaders.length === 0) return cluster;
   const instances = new Map(cluster.instances);
-  for (const one of back) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });
+  for (const one of returningLeaders) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });
   return { ...cluster, instances };
 };
 

@@ -80,7 +80,7 @@ export const byPosition = (a: StartPosition, b: StartPosition): number =>
 export const earliest = (positions: readonly StartPosition[]): StartPosition =>
   positions.toSorted(byPosition)[0] ?? atService(Infinity);
 
-const latest = (positions: readonly StartPosition[]): StartPosition =>
+const latestPosition = (positions: readonly StartPosition[]): StartPosition =>
   positions.toSorted(byPosition).at(-1) ?? atService(0);
 
 /** The position of a step that must come before all of `steps`. */
@@ -100,23 +100,28 @@ export type Proposal = Omit<NextStep, 'regains'> & {
 export const proposedUnit = (cluster: Cluster, { action }: Proposal): UnitName | undefined =>
   action && subjectUnitName(cluster, action.target);
 
-/** The position of a unit in the start order: services in the topology's order, but each unit after the steps that it waits for, and each step after its services. */
+/**
+ * The position of a unit in the start order: services in the topology's order, but each unit after the steps that it
+ * waits for, and each step after its services.
+ */
 export const startPosition = (
   cluster: Cluster,
   unit: UnitName,
   node: NodeName,
-  seen: readonly UnitName[] = [],
+  visitedUnits: readonly UnitName[] = [],
 ): StartPosition => {
   const { topology } = cluster;
   const service = serviceAt(cluster, node, unit);
   const owner = service ?? stepByName(topology, unit);
-  if (owner === undefined || seen.includes(unit)) return atService(0);
+  if (owner === undefined || visitedUnits.includes(unit)) return atService(0);
   const afterPredecessors = [...new Set([...owner.requires, ...owner.after])]
     .filter((name) => service === undefined || stepByName(topology, name) !== undefined)
-    .map((name) => startPosition(cluster, name, node, [...seen, unit]))
+    .map((name) => startPosition(cluster, name, node, [...visitedUnits, unit]))
     .map((position) => ({ ...position, depth: position.depth + 1 }));
-  const own = service ? atService(topology.services.indexOf(service)) : { ...atService(0), depth: 1 };
-  return latest([own, ...afterPredecessors]);
+  const basePosition = service
+    ? atService(topology.services.indexOf(service))
+    : { ...atService(0), depth: 1 };
+  return latestPosition([basePosition, ...afterPredecessors]);
 };
 
 /** An action on an instance or a first-boot step; undefined for other subjects. */
@@ -135,23 +140,23 @@ export const actionStep = (
   const dependents = unitsThere(requiredBy(topology, unit), snapshot).filter((one) =>
     isUp(unitIn(snapshot, one)),
   );
-  const brings = instancesAmong(cluster, [target]);
+  const restoredInstances = instancesAmong(cluster, [target]);
   // One instance may have another reason than the cause: a disk may be full on one node only.
-  const ownReason = brings[0]?.reason;
+  const instanceReason = restoredInstances[0]?.reason;
   return {
     id: `${verb} ${targetName(target)}`,
     cause: cause.id,
     action: { verb, target },
     words: `${displayedVerb({ verb, target })} ${verbs[verb].namesNothing ? 'for ' : ''}${targetPhrase(target)}`,
     why:
-      ownReason === undefined || ownReason.kind === cause.reason?.kind
+      instanceReason === undefined || instanceReason.kind === cause.reason?.kind
         ? causeText(cause)
-        : reasonText(ownReason),
+        : reasonText(instanceReason),
     lastResort: false,
     nodes: [node],
     ...(verbs[verb].needsHealth && { expectedMs: expectedMs(topology, [unit, ...dependents]) }),
     position: startPosition(cluster, unit, node),
-    brings,
+    brings: restoredInstances,
   };
 };
 
@@ -166,19 +171,20 @@ export const tryRestart = (
     return restart === undefined ? [] : [{ ...restart, lastResort: true }];
   });
 
-/** A manual step on all nodes of the cause. `words` is the instruction, and `brings` the instances that it repairs. */
+/** A manual step on all nodes of the cause, with its instruction and the instances that it repairs. */
 export const manualStep = (
   cause: Finding,
   { topology }: Cluster,
-  words: string,
-  brings: readonly InstanceState[],
+  instruction: string,
+  restoredInstances: readonly InstanceState[],
 ): Proposal => {
-  const services = new Set(brings.map(({ service }) => service));
-  const [first = ''] = brings.length > 0 ? brings.map(({ id }) => id) : cause.subjects.map(subjectName);
+  const services = new Set(restoredInstances.map(({ service }) => service));
+  const [first = ''] =
+    restoredInstances.length > 0 ? restoredInstances.map(({ id }) => id) : cause.subjects.map(subjectName);
   return {
     id: `${cause.kind} ${cause.nodes.join(' ')} ${first}`,
     cause: cause.id,
-    words,
+    words: instruction,
     why: causeText(cause),
     lastResort: false,
     nodes: cause.nodes,
@@ -186,7 +192,7 @@ export const manualStep = (
     position: atService(
       services.size === 0 ? Infinity : topology.services.findIndex(({ name }) => services.has(name)),
     ),
-    brings,
+    brings: restoredInstances,
   };
 };
 
@@ -195,21 +201,21 @@ export const manualStepOn = (
   cause: Finding,
   cluster: Cluster,
   subject: ActionTarget,
-  words: string,
+  instruction: string,
 ): Proposal =>
   manualStep(
     { ...cause, subjects: [subject], nodes: [subject.node] },
     cluster,
-    words,
+    instruction,
     instancesAmong(cluster, [subject]),
   );
 
 /** "etcd on node02 and node03", or "etcd on node02 and 4 more instances" if they are of several services. */
 export const instancesText = (instances: readonly Pick<InstanceState, 'service' | 'node'>[]): string => {
-  const [first, ...others] = instances;
-  if (others.every(({ service }) => service === first?.service))
+  const [first, ...otherInstances] = instances;
+  if (otherInstances.every(({ service }) => service === first?.service))
     return `${first?.service} on ${listNodes(instances.map(({ node }) => node))}`;
-  return `${first?.service} on ${first?.node} and ${plural(others.length, 'more instance')}`;
+  return `${first?.service} on ${first?.node} and ${plural(otherInstances.length, 'more instance')}`;
 };
 
 export const READ_LOG = 'read the log of';

@@ -14,10 +14,10 @@ import { actionStep, manualStepOn } from './proposal.ts';
 export const meetCondition = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
   if (subject.kind === 'service') return undefined;
   const unit = subjectUnit(cluster, subject);
-  const unmet = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
-  return unmet === undefined
+  const unmetCondition = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
+  return unmetCondition === undefined
     ? undefined
-    : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
+    : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmetCondition}`);
 };
 
 /** cloud-init runs each module only once, so a rerun of its unit would do nothing. */

@@ -26,8 +26,8 @@ import { restartWarning } from '../reasons/units.ts';
 export const staysDownFor = (cluster: Cluster, node: NodeName, unit: UnitName): Reason | undefined => {
   const service = serviceAt(cluster, node, unit);
   const members = service === undefined ? [] : membersOf(cluster, service.name);
-  const own = members.find((one) => one.node === node);
-  return own && predictedStartFailure(cluster.facts, own, members);
+  const instance = members.find((one) => one.node === node);
+  return instance && predictedStartFailure(cluster.facts, instance, members);
 };
 
 /** Describes a problem that a healthy instance would have at its next start or boot; usually undefined. */
@@ -41,13 +41,13 @@ export const instanceWarning = ({ reason, unit }: InstanceState): string | undef
 export const peersWarning = ({ services, nodes }: Finding, cluster: Cluster): string | undefined => {
   for (const name of services) {
     const members = membersOf(cluster, name);
-    const failed = failedStarts(cluster.facts, members);
-    const next = members.flatMap((one) => {
-      const fault = predictedStartFailure(cluster.facts, one, members, failed);
-      return fault?.peer !== undefined && nodes.includes(fault.peer) ? [{ node: one.node, fault }] : [];
+    const startFailures = failedStarts(cluster.facts, members);
+    const peersAtRisk = members.flatMap((member) => {
+      const fault = predictedStartFailure(cluster.facts, member, members, startFailures);
+      return fault?.peer !== undefined && nodes.includes(fault.peer) ? [{ node: member.node, fault }] : [];
     });
-    if (next[0] !== undefined)
-      return `${name} on ${listNodes(next.map(({ node }) => node))} ${reasonText(next[0].fault)}`;
+    if (peersAtRisk[0] !== undefined)
+      return `${name} on ${listNodes(peersAtRisk.map(({ node }) => node))} ${reasonText(peersAtRisk[0].fault)}`;
   }
   return undefined;
 };
@@ -63,39 +63,45 @@ const certificateWarning = (instance: InstanceState | undefined, { facts }: Clus
 /** The one-line warning for a confirmation; usually undefined. Any node's shutdown counts, as it may cost a vote. */
 export const startWarning = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const { facts, nodes } = cluster;
-  const starting = plans.filter(({ verb, refusals }) => verbs[verb].needsHealth && refusals.length === 0);
-  if (starting.length === 0) return undefined;
-  const ofUnits = starting.flatMap(({ target: { node }, units, takesAlong }) =>
+  const startingPlans = plans.filter(
+    ({ verb, refusals }) => verbs[verb].needsHealth && refusals.length === 0,
+  );
+  if (startingPlans.length === 0) return undefined;
+  const unitWarnings = startingPlans.flatMap(({ target: { node }, units, takesAlong }) =>
     [...units, ...takesAlong].flatMap((unit) => {
       const [instance] = instancesWith(cluster, node, [unit]);
-      const own = unitIn(facts.units.get(node), unit);
+      const unitFacts = unitIn(facts.units.get(node), unit);
       const warning =
         reasonText(staysDownFor(cluster, node, unit)) ||
         certificateWarning(instance, cluster) ||
-        (instance?.unit?.unit === unit ? instanceWarning(instance) : restartWarning(own));
+        (instance?.unit?.unit === unit ? instanceWarning(instance) : restartWarning(unitFacts));
       return warning === undefined ? [] : [`${unitLabel(unit)} on ${node}: ${warning}`];
     }),
   );
-  const ofNodes = [...nodes.values()].flatMap(({ name, hostFaults }) =>
+  const shutdownWarnings = [...nodes.values()].flatMap(({ name, hostFaults }) =>
     hostFaults.flatMap((fault) => (fault.kind === 'shutdown' ? [`${name} ${hostFaultText(fault)}`] : [])),
   );
-  const all = [...new Set([...ofUnits, ...ofNodes])];
-  return all.length <= 2 ? all.join('; ') || undefined : `${all[0]}; +${all.length - 1} more`;
+  const warnings = [...new Set([...unitWarnings, ...shutdownWarnings])];
+  return warnings.length <= 2
+    ? warnings.join('; ') || undefined
+    : `${warnings[0]}; +${warnings.length - 1} more`;
 };
 
 /** Before the action: "systemd would stop iam and not start it again: ConditionPathExists=/etc/iam.yaml is not met". */
 export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: Skipped): string => {
   const name = unitLabel(unit);
-  const what = verbs[verb].interrupts ? `stop ${name} and not start it again` : `not start ${name}`;
-  return `systemd would ${what}: ${condition} is not met`;
+  const outcome = verbs[verb].interrupts ? `stop ${name} and not start it again` : `not start ${name}`;
+  return `systemd would ${outcome}: ${condition} is not met`;
 };
 
 /** After the action: "ConditionPathExists=/etc/iam.yaml is not met"; undefined if systemd did not skip the start. */
 export const whySkipped = (unit: UnitFacts, skips: readonly Skipped[] = []): string | undefined => {
-  const known = skips.find((one) => one.unit === unit.unit);
-  if (known !== undefined) return `${known.condition} is not met`;
-  const by = skippedBy(unit);
-  return by && `${by === 'condition' ? 'a condition' : 'an assertion'} of its unit is not met`;
+  const predictedSkip = skips.find((one) => one.unit === unit.unit);
+  if (predictedSkip !== undefined) return `${predictedSkip.condition} is not met`;
+  const skipReason = skippedBy(unit);
+  return (
+    skipReason && `${skipReason === 'condition' ? 'a condition' : 'an assertion'} of its unit is not met`
+  );
 };
 
 /** The start limits that may block the plan, because this account may not run `systemctl reset-failed` first. */
@@ -104,13 +110,15 @@ export const startLimits = (
   { relations }: Pick<ClusterFacts, 'relations'>,
 ): ReadonlyMap<UnitName, StartLimit> => {
   if (!verbs[plan.verb].needsHealth || plan.verb === 'run') return new Map();
-  const started = new Set([...plan.units, ...plan.takesAlong, ...plan.starts]);
-  const cleared = new Set(plan.commands.slice(0, -1).flat());
+  const startedUnits = new Set([...plan.units, ...plan.takesAlong, ...plan.starts]);
+  const resetUnits = new Set(plan.commands.slice(0, -1).flat());
   return new Map(
     relations
       .get(plan.target.node)
       ?.flatMap(({ unit, startLimit }) =>
-        startLimit !== undefined && started.has(unit) && !cleared.has(unit) ? [[unit, startLimit]] : [],
+        startLimit !== undefined && startedUnits.has(unit) && !resetUnits.has(unit)
+          ? [[unit, startLimit]]
+          : [],
       ),
   );
 };
@@ -121,15 +129,15 @@ export const startLimits = (
  */
 const limitWarning = (plan: Plan, facts: ClusterFacts, nowMs: number): string | undefined => {
   for (const [unit, { starts, withinMs }] of startLimits(plan, facts)) {
-    const all = facts.starts.get(plan.target.node)?.get(unit) ?? [];
-    const count = all.filter((atMs) => atMs > nowMs - withinMs).length;
-    const isLast = count > 0 && count === starts - 1;
-    if (count < starts && !isLast) continue;
+    const startTimesMs = facts.starts.get(plan.target.node)?.get(unit) ?? [];
+    const count = startTimesMs.filter((atMs) => atMs > nowMs - withinMs).length;
+    const isLastAllowedStart = count > 0 && count === starts - 1;
+    if (count < starts && !isLastAllowedStart) continue;
     const name = plan.units.length === 1 && plan.unit === unit ? targetName(plan.target) : unitLabel(unit);
-    const next = isLast
+    const consequence = isLastAllowedStart
       ? `if this start fails, systemd may refuse the next one for up to ${formatAge(withinMs)}`
       : 'systemd may refuse to start it again';
-    return `${name} was started ${plural(count, 'time')} in ${formatAge(withinMs)}: ${next}, and this account may not run systemctl reset-failed`;
+    return `${name} was started ${plural(count, 'time')} in ${formatAge(withinMs)}: ${consequence}, and this account may not run systemctl reset-failed`;
   }
   return undefined;
 };

@@ -1,6 +1,6 @@
 /**
- * Counts the episodes of each cause from one judgement to the next. An episode ends when the cause's subjects are healthy
- * again. The detector for recurring faults reads the counts in the next judgement. Pure.
+ * Counts the episodes of each cause from one evaluation of the cluster to the next. An episode ends when the cause's
+ * subjects are healthy again. The detector for recurring faults reads the counts in the next evaluation. Pure.
  */
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
@@ -17,7 +17,7 @@ import { detectorOf } from '../detectors/list.ts';
 import { isPartOf } from '../link/recurrence.ts';
 
 /** A shorter pause does not end an episode, ms. */
-const LEAST_PAUSE_MS = 5000;
+const MIN_PAUSE_MS = 5000;
 /** A failure this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
 
@@ -41,14 +41,14 @@ export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
  */
 const wasRestartedSince = ({ services, nodes, lastMs }: FaultSeries, cluster: ClusterHealth): boolean => {
   const { topology, facts } = cluster;
-  const related = services.flatMap((name) => [
+  const relatedServices = services.flatMap((name) => [
     name,
     ...hardClosure(topology, name),
     ...dependenciesOf(topology, name).map(({ service }) => service),
   ]);
   return (
     nodes.some((node) => (nodeTimeAt(facts.clocks.get(node) ?? [], lastMs) ?? Infinity) < BOOT_MS) ||
-    related.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
+    relatedServices.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
   );
 };
 
@@ -60,39 +60,47 @@ const isHealthyAgain = ({ services, nodes }: FaultSeries, cluster: ClusterHealth
   );
 
 /** Records the cause's present episode in its series, which is the history of one recurring fault. */
-const withEpisode = (known: FaultSeries | undefined, cause: Finding, nowMs: number): FaultSeries => {
-  const { count = 0, firstMs = nowMs, lastMs = nowMs, endedMs } = known ?? {};
-  if (known !== undefined && endedMs === undefined) return known;
-  const isNew = endedMs === undefined || nowMs - endedMs >= LEAST_PAUSE_MS;
-  const rhythm = isNew ? { count: count + 1, firstMs, lastMs: nowMs } : { count, firstMs, lastMs };
-  return { ...pick(cause, 'kind', 'subjects', 'nodes', 'services', 'why'), ...rhythm };
+const withEpisode = (series: FaultSeries | undefined, cause: Finding, nowMs: number): FaultSeries => {
+  const { count = 0, firstMs = nowMs, lastMs = nowMs, endedMs } = series ?? {};
+  if (series !== undefined && endedMs === undefined) return series;
+  const isNew = endedMs === undefined || nowMs - endedMs >= MIN_PAUSE_MS;
+  const recurrence = isNew ? { count: count + 1, firstMs, lastMs: nowMs } : { count, firstMs, lastMs };
+  return { ...pick(cause, 'kind', 'subjects', 'nodes', 'services', 'why'), ...recurrence };
 };
 
 /** A start is not a fault, and systemd counts the failures of units itself, so neither is counted as an episode. */
 const isCounted = (cause: Finding): boolean => {
   const { isStarting, hasUnitsDown, isQuotation } = detectorOf(cause);
-  // A quotation comes and goes with the choice of the best record.
+  // A cause that only quotes a log comes and goes as other records are chosen.
   return (
     !isQuotation && !isStarting && !hasUnitsDown && cause.verdict !== 'unknown' && cause.after === undefined
   );
 };
 
-/** Returns the histories of recurring faults for the next judgement. `before` is the previous result. */
+/** Returns the histories of recurring faults for the next evaluation. */
 export const nextSeries = (
-  before: readonly FaultSeries[],
+  previousSeries: readonly FaultSeries[],
   allCauses: readonly Finding[],
   cluster: ClusterHealth,
 ): readonly FaultSeries[] => {
   const { atMs } = cluster;
   const causes = allCauses.filter((cause) => !detectorOf(cause).isBetweenEpisodes);
-  const known = new Map(before.filter((one) => !hasEnded(one, atMs)).map((one) => [causeId(one), one]));
-  const absent = [...known].flatMap(([id, series]) => {
+  const seriesById = new Map(
+    previousSeries.filter((one) => !hasEnded(one, atMs)).map((one) => [causeId(one), one]),
+  );
+  // A series whose cause is gone is kept, unless a restart or a definite fault accounts for it.
+  const seriesWithoutCause = [...seriesById].flatMap(([id, series]) => {
     if (causes.some((cause) => causeId(cause) === id) || wasRestartedSince(series, cluster)) return [];
     if (series.endedMs !== undefined) return series;
     if (causes.some((cause) => isPartOf(series, cause))) return [];
     return isHealthyAgain(series, cluster) ? { ...series, endedMs: atMs } : series;
   });
-  const open = [...causes, ...absent.filter(({ endedMs }) => endedMs === undefined)];
-  const present = causes.filter((cause) => isCounted(cause) && !open.some((other) => isPartOf(cause, other)));
-  return [...present.map((cause) => withEpisode(known.get(causeId(cause)), cause, atMs)), ...absent];
+  const ongoingFaults = [...causes, ...seriesWithoutCause.filter(({ endedMs }) => endedMs === undefined)];
+  const countedCauses = causes.filter(
+    (cause) => isCounted(cause) && !ongoingFaults.some((other) => isPartOf(cause, other)),
+  );
+  return [
+    ...countedCauses.map((cause) => withEpisode(seriesById.get(causeId(cause)), cause, atMs)),
+    ...seriesWithoutCause,
+  ];
 };

@@ -26,7 +26,7 @@ type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
 export const depthOf = (services: readonly Service[]): string | undefined => {
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
-  const ports = services.length - byCheck - bySystemd;
+  const byPort = services.length - byCheck - bySystemd;
   const portOnly = services.flatMap(({ title, checks, unanswered, unseen }) =>
     checks.flatMap(({ kind, port }) =>
       (unanswered || unseen) && checks[1] && kind === 'tcp' ? `${title}:${port}` : [],
@@ -35,7 +35,7 @@ export const depthOf = (services: readonly Service[]): string | undefined => {
   const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;
   if (byCheck === services.length) return note.trim() || undefined;
   const parts = [
-    ...(ports > 0 ? [`${ports} only by an open port`] : []),
+    ...(byPort > 0 ? [`${byPort} only by an open port`] : []),
     ...(bySystemd > 0 ? [`${bySystemd} only by systemd`] : []),
   ];
   if (byCheck === 0) return `No service has a health check. Services checked: ${parts.join(', ')}.`;
@@ -44,39 +44,40 @@ export const depthOf = (services: readonly Service[]): string | undefined => {
 
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
   const services = watchedServices(cluster);
-  const where = plural(cluster.nodes.size, 'node');
-  const limits = [blindSpotSentence(cluster, 'faults'), depthOf(services)].filter(Boolean);
+  const nodeCount = plural(cluster.nodes.size, 'node');
+  const caveats = [blindSpotSentence(cluster, 'faults'), depthOf(services)].filter(Boolean);
   return {
     sentence:
       services.length === 1
-        ? `${services[0]?.title} on ${where} is healthy.`
-        : `All ${services.length} services on ${where} are healthy.`,
-    depth: limits.join(' ') || undefined,
+        ? `${services[0]?.title} on ${nodeCount} is healthy.`
+        : `All ${services.length} services on ${nodeCount} are healthy.`,
+    depth: caveats.join(' ') || undefined,
   };
 };
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined unless all causes recover after the same service. */
 const recoverySentence = (causes: readonly Finding[], topology: Topology): string | undefined => {
-  const after = unanimous(causes.map((cause) => cause.after));
-  if (after === undefined) return undefined;
+  const recoveredService = unanimous(causes.map((cause) => cause.after));
+  if (recoveredService === undefined) return undefined;
   const titles = [...new Set(causes.flatMap(({ services }) => services))].map((name) =>
     serviceTitle(topology, name),
   );
   const isStarting = causes.every((cause) => detectorOf(cause).isStarting);
   const predicate = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
-  const why = isStarting || causes.length > 1 ? '' : shortText(soleCheckReason(causes[0]?.reason));
-  return `${serviceTitle(topology, after)} is back, and ${sentenceList(titles)} ${predicate}${why && `: ${why}`}.`;
+  const detail = isStarting || causes.length > 1 ? '' : shortText(soleCheckReason(causes[0]?.reason));
+  return `${serviceTitle(topology, recoveredService)} is back, and ${sentenceList(titles)} ${predicate}${detail && `: ${detail}`}.`;
 };
 
 /** "3 times in 4 m, last 20 s ago". */
-const rhythmText = ({ count, firstMs, lastMs }: Recurrence, nowMs: number): string => {
-  const within = firstMs === undefined ? '' : ` in ${formatAge(nowMs - firstMs)}`;
-  return `${count} times${within}, last ${formatAge(Math.max(0, nowMs - lastMs))} ago`;
+const recurrenceText = ({ count, firstMs, lastMs }: Recurrence, nowMs: number): string => {
+  const periodText = firstMs === undefined ? '' : ` in ${formatAge(nowMs - firstMs)}`;
+  return `${count} times${periodText}, last ${formatAge(Math.max(0, nowMs - lastMs))} ago`;
 };
 
 const isExplainedByLog = ({ hasLoggedReason, suspects }: Finding): boolean =>
   hasLoggedReason === true && suspects === undefined;
 
+/** How a cause relates to the first finding, `top`. The label `also` means that it is unrelated. */
 const labelOf = (cause: Finding, top: Finding): CauseLabel => {
   const causes = causesOf(top);
   if (causes.some(({ id }) => id === cause.id))
@@ -92,7 +93,7 @@ const partsOfCause = (cause: Finding, top: Finding, nowMs: number): CauseParts =
     // A web server also logs the errors of the application behind it.
     ...(isExplainedByLog(cause) && { where: `logged by ${cause.where}` }),
     label: labelOf(cause, top),
-    why: joined(causeText(cause), rhythm && rhythmText(rhythm, nowMs)),
+    why: joined(causeText(cause), rhythm && recurrenceText(rhythm, nowMs)),
     // A full disk is the whole explanation, so the process's error message would add nothing.
     log: reason?.kind === 'host' ? undefined : (log ?? (obstacle === why ? undefined : obstacle)),
     age: formatAge(nowMs - cause.sinceMs),
@@ -103,13 +104,17 @@ const partsOfCause = (cause: Finding, top: Finding, nowMs: number): CauseParts =
 const NAMED_CAUSES_MAX = 3;
 
 /** `chainfire on node02 · failed, exit 3: cannot open raft log · first seen 42 s ago · +1 more`. */
-const causeLine = (named: readonly CauseParts[], others: number): string => {
-  const { where, why, log, age, isOlder } = named[0] ?? {};
-  const what =
-    named.length > 1
-      ? [named.map((one) => `${one.where}: ${one.why}`).join('; ')]
+const causeLine = (namedCauses: readonly CauseParts[], omittedCount: number): string => {
+  const { where, why, log, age, isOlder } = namedCauses[0] ?? {};
+  const descriptions =
+    namedCauses.length > 1
+      ? [namedCauses.map((one) => `${one.where}: ${one.why}`).join('; ')]
       : [where, [why, log].filter(Boolean).join(': ')];
-  return [...what, `${isOlder ? '' : 'first seen '}${age} ago`, others > 0 && `+${others} more`]
+  return [
+    ...descriptions,
+    `${isOlder ? '' : 'first seen '}${age} ago`,
+    omittedCount > 0 && `+${omittedCount} more`,
+  ]
     .filter(Boolean)
     .join(' · ');
 };
@@ -122,34 +127,34 @@ const causeTexts = (
 ): Partial<HeadlineTexts> => {
   const topCauses = new Set(causesOf(top).map(({ id }) => id));
   // A starting instance is listed only if it is a cause of the first finding.
-  const listed = causes.filter(({ id, verdict }) => verdict !== 'starting' || topCauses.has(id));
-  const parts = listed.map((cause) => partsOfCause(cause, top, cluster.atMs));
+  const listedCauses = causes.filter(({ id, verdict }) => verdict !== 'starting' || topCauses.has(id));
+  const parts = listedCauses.map((cause) => partsOfCause(cause, top, cluster.atMs));
   // Several causes share one line only if they jointly cause the first finding.
   const isJoint = topCauses.size <= NAMED_CAUSES_MAX && topCauses.has(parts[0]?.id ?? '');
-  const named = isJoint ? parts.filter(({ id }) => topCauses.has(id)) : parts.slice(0, 1);
-  const present = listed.filter(
+  const namedCauses = isJoint ? parts.filter(({ id }) => topCauses.has(id)) : parts.slice(0, 1);
+  const activeCauses = listedCauses.filter(
     (cause) => labelOf(cause, top) !== 'also' && !detectorOf(cause).isBetweenEpisodes && !cause.inMaintenance,
   );
   const recovery = recoverySentence(causesOf(top), cluster.topology);
   const isUnexplained =
     recovery === undefined &&
-    present.length > 0 &&
-    present.every((cause) => cause.isUnexplained && !cause.hasLoggedReason);
+    activeCauses.length > 0 &&
+    activeCauses.every((cause) => cause.isUnexplained && !cause.hasLoggedReason);
   return {
     sentence: recovery ?? top.summary,
-    cause: causeLine(named, parts.length - named.length),
-    causeLabel: named[0]?.label,
+    cause: causeLine(namedCauses, parts.length - namedCauses.length),
+    causeLabel: namedCauses[0]?.label,
     causes: parts,
     isUnexplained: isUnexplained || undefined,
   };
 };
 
 /** A problem on this host that affects all results: this process lags, or every node answers slowly. */
-const localText = ({ options, nodes, instances }: ClusterHealth): string | undefined => {
-  const slow = [...instances.values()].filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
-  const mostMs = Math.max(0, ...slow.map(({ latencyMs = 0 }) => latencyMs));
-  const slowText = `Everything is slow from here, up to ${formatLatency(mostMs)}: check this host's network.`;
-  return lagText(options.lag, nodes.size) ?? (slow.length > 0 ? slowText : undefined);
+const localProblemText = ({ options, nodes, instances }: ClusterHealth): string | undefined => {
+  const slowInstances = [...instances.values()].filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
+  const maxLatencyMs = Math.max(0, ...slowInstances.map(({ latencyMs = 0 }) => latencyMs));
+  const slowText = `Everything is slow from here, up to ${formatLatency(maxLatencyMs)}: check this host's network.`;
+  return lagText(options.lag, nodes.size) ?? (slowInstances.length > 0 ? slowText : undefined);
 };
 
 /** The texts of the headline. `findings` are ranked, and `causes` have the most likely root first. */
@@ -159,30 +164,31 @@ export const headlineTexts = (
   cluster: ClusterHealth,
 ): HeadlineTexts => {
   const [top] = findings;
-  const common = { here: localText(cluster), ...usersImpact(top, cluster) };
+  const commonTexts = { here: localProblemText(cluster), ...usersImpact(top, cluster) };
   if (top === undefined || top.role === 'notice')
-    return { ...common, ...healthyTexts(cluster), cause: top?.summary };
+    return { ...commonTexts, ...healthyTexts(cluster), cause: top?.summary };
   if (isFault(top) && causesOf(top).length > 0)
-    return { ...common, sentence: top.summary, ...causeTexts(top, causes, cluster) };
+    return { ...commonTexts, sentence: top.summary, ...causeTexts(top, causes, cluster) };
   // The line below a warning or an anomaly shows the next problem of another kind.
-  const next = findings.find(
+  const nextFinding = findings.find(
     ({ role, kind, verdict }) => kind !== top.kind && role !== 'cause' && verdict !== 'unknown',
   );
-  if (top.role === 'anomaly') return { ...common, sentence: top.summary, cause: top.detail ?? next?.summary };
-  const unrelated =
+  if (top.role === 'anomaly')
+    return { ...commonTexts, sentence: top.summary, cause: top.detail ?? nextFinding?.summary };
+  const unrelatedCause =
     isFault(top) && top.isUnexplained ? causes.find(({ inMaintenance }) => !inMaintenance) : undefined;
   return {
-    ...common,
+    ...commonTexts,
     sentence: top.summary,
-    cause: top.role === 'warning' ? next?.summary : top.detail,
-    ...(unrelated && { cause: unrelated.summary, causeLabel: 'also' }),
+    cause: top.role === 'warning' ? nextFinding?.summary : top.detail,
+    ...(unrelatedCause && { cause: unrelatedCause.summary, causeLabel: 'also' }),
     ...(top.role === 'symptom' && top.detail && { causeLabel: 'cause' }),
     isUnexplained: (top.isUnexplained && top.priority !== 'log-errors') || undefined,
     remedy: top.advice?.text,
   };
 };
 
-/** The sentence, with a remark on its cause. `hasLikelyChange`: the caller shows a change that is the likely cause. */
+/** The sentence, with a note on its cause. `hasLikelyChange`: the caller shows a change that is the likely cause. */
 export const wholeSentence = ({ sentence, isUnexplained }: Headline, hasLikelyChange = false): string => {
   if (hasLikelyChange) return `${sentence} Likely cause: the change below.`;
   return isUnexplained ? `${sentence} No cause found.` : sentence;

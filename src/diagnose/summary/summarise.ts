@@ -31,43 +31,47 @@ const verdictWithoutMaintenance = (
   findings: readonly Finding[],
   cluster: ClusterHealth,
 ): Verdict | undefined => {
-  const rest = findings.filter(({ inMaintenance }) => !inMaintenance);
-  if (rest.length === findings.length) return undefined;
+  const otherFindings = findings.filter(({ inMaintenance }) => !inMaintenance);
+  if (otherFindings.length === findings.length) return undefined;
   // A member that is starting or unknown has no finding of its own while another member's fault degrades its service.
-  const covered = new Set(
+  const idsInMaintenance = new Set(
     findings.flatMap((one) => (one.inMaintenance ? [...one.subjects.map(subjectName), ...one.explains] : [])),
   );
-  const uncovered = [...cluster.instances.values()].filter(
-    (one) => one.verdict !== 'ok' && !covered.has(one.id) && !maintenanceFor(cluster, instanceSubject(one)),
+  const otherUnhealthy = [...cluster.instances.values()].filter(
+    (one) =>
+      one.verdict !== 'ok' && !idsInMaintenance.has(one.id) && !maintenanceFor(cluster, instanceSubject(one)),
   );
-  const others = worst([verdictOf(rest), ...uncovered.map(({ verdict }) => verdict)]);
-  const isCovered =
-    ['ok', 'unknown'].includes(others) &&
-    rest.every(({ role }) => role !== 'cause') &&
+  const otherVerdict = worst([verdictOf(otherFindings), ...otherUnhealthy.map(({ verdict }) => verdict)]);
+  const isOnlyMaintenance =
+    ['ok', 'unknown'].includes(otherVerdict) &&
+    otherFindings.every(({ role }) => role !== 'cause') &&
     cluster.capabilities.every(({ state }) => state !== 'lost');
-  return isCovered ? worst([others, headerVerdictOf(rest)]) : undefined;
+  return isOnlyMaintenance ? worst([otherVerdict, headerVerdictOf(otherFindings)]) : undefined;
 };
 
 /** The causes in the order of the findings that they explain. The suspects of the first one come before it. */
 const orderCauses = (findings: readonly Finding[]): readonly Finding[] => {
-  const all = findings.filter(({ role }) => role === 'cause');
-  const ofFaults = findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : []));
-  return [...new Set([...suspectsOf(ofFaults[0], all), ...ofFaults, ...all])];
+  const allCauses = findings.filter(({ role }) => role === 'cause');
+  const causesOfFaults = findings.flatMap((finding) => (isFault(finding) ? causesOf(finding) : []));
+  return [...new Set([...suspectsOf(causesOfFaults[0], allCauses), ...causesOfFaults, ...allCauses])];
 };
 
 /** Derives a cluster's summary from its ranked findings. Parts that equal those of `previous` are reused. */
 export const summarise = (
-  ranked: readonly Finding[],
+  rankedFindings: readonly Finding[],
   cluster: ClusterHealth,
   previous: Cluster | undefined,
 ): Omit<Cluster, keyof ClusterHealth> => {
-  const known = new Map(previous?.findings.map((finding) => [finding.id, finding]));
+  const previousById = new Map(previous?.findings.map((finding) => [finding.id, finding]));
   const findings = share(
     previous?.findings,
-    ranked.map((finding) => share(known.get(finding.id), finding)),
+    rankedFindings.map((finding) => share(previousById.get(finding.id), finding)),
   );
-  const current = new Map(ranked.map((finding, index) => [finding, findings[index] ?? finding]));
-  const causes = orderCauses(ranked).map((cause) => current.get(cause) ?? cause);
+  // `share` returns the previous object if it is equal, so that the views need not render it again.
+  const reusedFindings = new Map(
+    rankedFindings.map((finding, index) => [finding, findings[index] ?? finding]),
+  );
+  const causes = orderCauses(rankedFindings).map((cause) => reusedFindings.get(cause) ?? cause);
   const warnings = findings.filter(({ role, verdict, isUnexplained }) =>
     role === 'warning' ? verdict === 'degraded' : role === 'anomaly' || (role === 'symptom' && isUnexplained),
   );

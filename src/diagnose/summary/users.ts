@@ -33,23 +33,23 @@ const NOT_KNOWN = 'The impact on users is not known.';
 const healthyCount = (members: readonly InstanceState[]): number =>
   members.filter(({ verdict }) => verdict === 'ok').length;
 
-const worksOn = (service: ServiceName, cluster: ClusterHealth): string => {
+const worksOnText = (service: ServiceName, cluster: ClusterHealth): string => {
   const members = membersOf(cluster, service);
   return `${serviceTitle(cluster.topology, service)} works on ${healthyCount(members)} of ${plural(members.length, 'node')}`;
 };
 
-const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
+const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
   votes === needed
     ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
-const remainingService = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
+const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
   const members = membersOf(cluster, name);
-  const affected = members.find(suffersForPeer);
-  if (affected !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
-    return `${asSentence(shortText(soleCheckReason(affected.reason)))}.`;
-  if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
+  const affectedMember = members.find(suffersForPeer);
+  if (affectedMember !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
+    return `${asSentence(shortText(soleCheckReason(affectedMember.reason)))}.`;
+  if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
   if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.standing === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
@@ -61,12 +61,12 @@ const remainingService = ({ name, quorum }: ServiceState, cluster: ClusterHealth
     return members.some((one) => isDegradedButAnswering(one) && one.checks.length > 0)
       ? 'It still answers, but is degraded.'
       : 'No instance is healthy: requests may fail.';
-  if (!hasNoUserImpact(cluster)) return `${worksOn(name, cluster)}.`;
-  return `No user impact: ${quorum ? `quorum ${quorum.votes} of ${quorum.expected}` : worksOn(name, cluster)}.`;
+  if (!hasNoUserImpact(cluster)) return `${worksOnText(name, cluster)}.`;
+  return `No user impact: ${quorum ? `quorum ${quorum.votes} of ${quorum.expected}` : worksOnText(name, cluster)}.`;
 };
 
 /** Says what still works after a fault of whole nodes, of steps or of several services. */
-const remainingCluster = (cluster: ClusterHealth): string => {
+const clusterCapacityText = (cluster: ClusterHealth): string => {
   if (hasNoUserImpact(cluster)) {
     const quorum = tightestQuorum(cluster);
     if (quorum && quorum.votes === quorum.needed)
@@ -80,10 +80,11 @@ const remainingCluster = (cluster: ClusterHealth): string => {
     ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
   );
   if (leaderless !== undefined) return `It is not known here whether ${leaderless.name} has a leader.`;
-  const isUnseen = ({ verdict, node }: InstanceState) =>
+  const isNotYetKnown = ({ verdict, node }: InstanceState) =>
     verdict === 'unknown' && !isOutOfReach(cluster, node);
-  if ([...cluster.instances.values()].some(isUnseen)) return 'The state of the other nodes is not known yet.';
-  const [weakest, ...others] = services
+  if ([...cluster.instances.values()].some(isNotYetKnown))
+    return 'The state of the other nodes is not known yet.';
+  const [weakest, ...otherServices] = services
     .map(({ name }) => ({
       name,
       share: healthyCount(membersOf(cluster, name)) / membersOf(cluster, name).length,
@@ -91,18 +92,21 @@ const remainingCluster = (cluster: ClusterHealth): string => {
     .filter(({ share }) => share < 1)
     .toSorted((a, b) => a.share - b.share);
   if (weakest === undefined) return NOT_KNOWN;
-  const more = others.length === 0 ? '' : `; ${plural(others.length, 'other service')} also lost instances`;
-  return `${worksOn(weakest.name, cluster)}${more}.`;
+  const moreText =
+    otherServices.length === 0
+      ? ''
+      : `; ${plural(otherServices.length, 'other service')} also lost instances`;
+  return `${worksOnText(weakest.name, cluster)}${moreText}.`;
 };
 
 /** The effect of a fault for which the impact matrix predicts nothing. */
-const ownImpact = (top: Finding, cluster: ClusterHealth): string | undefined => {
+const fallbackImpact = (top: Finding, cluster: ClusterHealth): string | undefined => {
   if (isPeripheral(causesOf(top), cluster.topology)) return NOT_KNOWN;
   if (top.impact !== undefined || top.role !== 'cause') return top.impact;
   const isOfNodes = top.subjects.some(({ kind }) => kind === 'node');
   const service =
     top.services.length === 1 && !isOfNodes ? cluster.services.get(top.services[0] ?? '') : undefined;
-  return service ? remainingService(service, cluster) : remainingCluster(cluster);
+  return service ? serviceCapacityText(service, cluster) : clusterCapacityText(cluster);
 };
 
 /** The line about users, and the part of it that is a guess. `top` is the first finding, if there is one. */
@@ -113,10 +117,10 @@ export const usersImpact = (
   const [failing] = failingRequests(cluster);
   const failingText = failing && `${failingRequestsText(failing, cluster)}.`;
   // The headline may already be that sentence.
-  const measured = [failingText !== top?.summary && failingText, requestsText(cluster)]
+  const measuredImpact = [failingText !== top?.summary && failingText, requestsText(cluster)]
     .filter(Boolean)
     .join(' ');
-  if (measured !== '' || top === undefined || failing) return { users: measured || undefined };
+  if (measuredImpact !== '' || top === undefined || failing) return { users: measuredImpact || undefined };
   if (top.role === 'anomaly')
     return { users: top.impact ?? `Nothing else shows a fault. ${trafficText(cluster) ?? NOT_KNOWN}` };
   if (top.role === 'warning' && top.verdict === 'degraded')
@@ -126,7 +130,7 @@ export const usersImpact = (
   // An observed fault stays in the headline, but outdated answers cannot prove that users are unaffected.
   if (cluster.oldMs !== undefined && !causes.some(({ causesOutage }) => causesOutage))
     return { users: `User impact is not known: the answers are up to ${formatAge(cluster.oldMs)} old.` };
-  const expected = usersText(cluster, causes) ?? ownImpact(top, cluster);
-  const users = expected === NOT_KNOWN ? (trafficText(cluster) ?? expected) : expected;
+  const predictedImpact = usersText(cluster, causes) ?? fallbackImpact(top, cluster);
+  const users = predictedImpact === NOT_KNOWN ? (trafficText(cluster) ?? predictedImpact) : predictedImpact;
   return { users, guess: usersGuess(cluster, causes) };
 };

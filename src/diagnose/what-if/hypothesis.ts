@@ -1,7 +1,7 @@
 /**
- * Fabricates the facts that would be observed during a planned stop, so that the ordinary health judgement can forecast
- * its effects. The facts are the results of health checks and the snapshots of each node's systemd units. Stopped
- * instances (one service on one node) refuse connections, and their dependents answer with errors. Pure.
+ * Fabricates the facts that would be observed during a planned stop, so that the ordinary health evaluation can
+ * forecast its effects. The facts are the results of health checks and the snapshots of each node's systemd units.
+ * Stopped instances (one service on one node) refuse connections, and their dependents answer with errors. Pure.
  */
 
 import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
@@ -13,10 +13,10 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 
-type Failed = Extract<ProbeResult, { readonly ok: false }>;
+type FailedResult = Extract<ProbeResult, { readonly ok: false }>;
 
 /** Returns the check's facts as if it had failed with `last` often enough to change the verdict. */
-const asFailing = (facts: CheckFacts, last: Failed, defaults: CheckSchedule): CheckFacts => {
+const asFailing = (facts: CheckFacts, last: FailedResult, defaults: CheckSchedule): CheckFacts => {
   const sample: Sample = { atMs: last.atMs, ok: false, totalMs: 1, failure: last.failure.kind };
   const polls = Math.max(1, scheduleOf(facts.target.spec, defaults).fall);
   return {
@@ -30,7 +30,7 @@ const asFailing = (facts: CheckFacts, last: Failed, defaults: CheckSchedule): Ch
   };
 };
 
-const refusedAt = (atMs: number): Failed => ({
+const refusedAt = (atMs: number): FailedResult => ({
   ok: false,
   atMs,
   phases: { totalMs: 1 },
@@ -41,11 +41,11 @@ const refusedAt = (atMs: number): Failed => ({
  * A failed answer with status 503 and the changed body fields; fields that are undefined are left out. Checks without a
  * JSON body are refused instead.
  */
-const unavailableAnswer = (
+const unavailableResponse = (
   facts: CheckFacts,
   changes: Readonly<Record<string, JsonScalar | undefined>>,
   atMs: number,
-): Failed => {
+): FailedResult => {
   if (!('fields' in facts.target.spec)) return refusedAt(atMs);
   const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
   const json = Object.fromEntries(
@@ -53,16 +53,16 @@ const unavailableAnswer = (
       (entry): entry is [string, JsonScalar] => entry[1] !== undefined,
     ),
   );
-  const answer = { kind: 'http', status: 503, body: '', json } as const;
-  return { ok: false, atMs, phases: { totalMs: 1 }, failure, answer };
+  const response = { kind: 'http', status: 503, body: '', json } as const;
+  return { ok: false, atMs, phases: { totalMs: 1 }, failure, answer: response };
 };
 
 const STOPPED = { active: 'inactive', sub: 'dead', result: 'success' };
 
 const stoppedUnit = (unit: UnitFacts, monotonicMs: number | undefined): UnitFacts => {
-  const { job: _job, mainPid: _mainPid, ...rest } = unit;
-  const stamps = { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
-  return { ...rest, ...STOPPED, ...(monotonicMs !== undefined && stamps) };
+  const { job: _job, mainPid: _mainPid, ...otherFields } = unit;
+  const timestamps = { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
+  return { ...otherFields, ...STOPPED, ...(monotonicMs !== undefined && timestamps) };
 };
 
 const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): NodeUnits => ({
@@ -80,7 +80,7 @@ const assumedSnapshot = (units: ReadonlySet<UnitName>, atMs: number): NodeUnits 
 });
 
 /** The name of the field in the check's answer that has this role. */
-const fieldWith = ({ target }: CheckFacts, wanted: BodyField['role']): string | undefined =>
+const fieldWithRole = ({ target }: CheckFacts, wanted: BodyField['role']): string | undefined =>
   fieldsOf(target.spec).find(({ role }) => role === wanted)?.name;
 
 /**
@@ -91,7 +91,7 @@ const withGroupSize = (facts: CheckFacts, cluster: ClusterHealth): CheckFacts =>
   const { target, last } = facts;
   const quorum = cluster.services.get(target.service)?.quorum;
   if (quorum === undefined || last?.answer?.kind !== 'http') return facts;
-  const field = fieldWith(facts, 'cluster-size');
+  const field = fieldWithRole(facts, 'cluster-size');
   const reported = field === undefined ? undefined : last.answer.json?.[field];
   if (field === undefined || typeof reported !== 'number') return facts;
   if (Math.max(reported, quorum.expected) <= quorum.members.length) return facts;
@@ -114,14 +114,14 @@ export const withStopped = (cluster: ClusterHealth, stopped: Stopped): ClusterFa
     checks.set(id, isStopped ? asFailing(check, refusedAt(atMs), options) : withGroupSize(check, cluster));
   }
   const units = new Map(facts.units);
-  const links = new Map(facts.links);
+  const connections = new Map(facts.links);
   for (const [node, names] of stopped.units) {
     // The node counts as connected, so that it is not taken for one that boots.
-    if (links.get(node)?.state !== 'none') links.set(node, { state: 'up', sinceMs: atMs });
+    if (connections.get(node)?.state !== 'none') connections.set(node, { state: 'up', sinceMs: atMs });
     const snapshot = facts.units.get(node);
     units.set(node, snapshot === undefined ? assumedSnapshot(names, atMs) : stoppedSnapshot(snapshot, names));
   }
-  return { ...facts, checks, units, links };
+  return { ...facts, checks, units, links: connections };
 };
 
 /** The body fields in which the check reports its connection to `service`. */
@@ -142,25 +142,27 @@ export const withServiceLost = (
 ): ClusterFacts => {
   const { facts, options } = cluster;
   const checks = new Map<CheckId, CheckFacts>();
-  const withLink = [...facts.checks.values()].filter((check) => connectionFields(check, lost).length > 0);
-  const reportingLink = new Set(withLink.map(({ target }) => target.instance));
+  const checksWithConnectionField = [...facts.checks.values()].filter(
+    (check) => connectionFields(check, lost).length > 0,
+  );
+  const reportingInstances = new Set(checksWithConnectionField.map(({ target }) => target.instance));
   for (const [id, check] of facts.checks) {
     const { instance, service } = check.target;
     const { verdict, raft: role } = cluster.instances.get(instance) ?? {};
     // Only an instance that answers can give a worse answer.
     if (verdict !== 'ok' && verdict !== 'degraded') continue;
-    const field = fieldWith(check, 'raft');
-    const links = connectionFields(check, lost);
+    const field = fieldWithRole(check, 'raft');
+    const fieldNames = connectionFields(check, lost);
     const changes: Record<string, JsonScalar | undefined> = {};
     // A member that reports no role has no vote and does not take part in an election.
     const isElecting = service === lost && field !== undefined && role !== undefined;
     if (field !== undefined) {
       changes[field] = isElecting && !isVotelessRole(role) ? 'candidate' : role;
     }
-    for (const name of links) changes[name] = 'disconnected';
-    const failsWithoutLinkField = dependents.has(instance) && !reportingLink.has(instance);
-    if (!isElecting && links.length === 0 && !failsWithoutLinkField) continue;
-    checks.set(id, asFailing(check, unavailableAnswer(check, changes, cluster.atMs), options));
+    for (const name of fieldNames) changes[name] = 'disconnected';
+    const failsWithoutConnectionField = dependents.has(instance) && !reportingInstances.has(instance);
+    if (!isElecting && fieldNames.length === 0 && !failsWithoutConnectionField) continue;
+    checks.set(id, asFailing(check, unavailableResponse(check, changes, cluster.atMs), options));
   }
   return checks.size === 0 ? facts : { ...facts, checks: new Map([...facts.checks, ...checks]) };
 };

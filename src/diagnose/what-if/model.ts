@@ -41,7 +41,7 @@ export type Cascade = {
   readonly idle: readonly UnitName[];
 };
 
-/** A quorum's votes (`before`, `during`) and standing (`was`, `becomes`) now and during the stop. */
+/** A quorum's votes (`before`, `during`) and status (`was`, `becomes`) now and during the stop. */
 export type QuorumChange = {
   readonly service: ServiceName;
   readonly expected: number;
@@ -94,7 +94,7 @@ export type Consequences = {
   readonly gone: readonly ServiceName[];
   /** Unreachable nodes; instances there do not count as working. */
   readonly unreachable: readonly NodeName[];
-  /** The judged state of the cluster during the stop. */
+  /** The evaluated state of the cluster during the stop. */
   readonly during: ClusterHealth;
 };
 

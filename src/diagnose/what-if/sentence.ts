@@ -34,9 +34,9 @@ const UNKNOWN_IMPACT = 'the impact on users is not known';
 
 /** Merges the sentences of several forecasts. Beside a known effect, only the remaining impact is unknown. */
 export const combinedImpact = (sentences: readonly string[]): readonly string[] => {
-  const known = sentences.filter((sentence) => sentence !== asSentence(`${UNKNOWN_IMPACT}.`));
-  const isMixed = known.length > 0 && known.length < sentences.length;
-  return isMixed ? [...known, 'There may be further effects.'] : sentences;
+  const knownEffects = sentences.filter((sentence) => sentence !== asSentence(`${UNKNOWN_IMPACT}.`));
+  const isMixed = knownEffects.length > 0 && knownEffects.length < sentences.length;
+  return isMixed ? [...knownEffects, 'There may be further effects.'] : sentences;
 };
 
 /** The text that replaces "no user impact" if there is no evidence for that claim. */
@@ -64,14 +64,14 @@ const uncertainQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
 const alreadyLostQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
-const works = ({ verdict, degradedBy }: InstanceState): boolean =>
+const isWorking = ({ verdict, degradedBy }: InstanceState): boolean =>
   verdict === 'ok' || (verdict === 'degraded' && degradedBy !== 'fault');
 
 /** The remaining instances of each affected service of which only instances with a fault remain. */
-const faultyRemainders = ({ touched, during }: StopEffects): readonly (readonly InstanceState[])[] =>
+const onlyFaultySurvivors = ({ touched, during }: StopEffects): readonly (readonly InstanceState[])[] =>
   touched
     .map((service) => membersOf(during, service))
-    .filter((members) => !members.some(works))
+    .filter((members) => !members.some(isWorking))
     .map((members) => members.filter(({ degradedBy }) => degradedBy === 'fault'))
     .filter((faulty) => faulty.length > 0);
 
@@ -82,10 +82,10 @@ export const severityOf = (forecast: StopEffects): StopSeverity => {
   }
   if ([...forecast.capabilities, ...forecast.effects].some(isWorsened) || brokenQuorums(forecast).length > 0)
     return 'harm';
-  if (faultyRemainders(forecast).length > 0) return 'harm';
-  const isDoubtful =
+  if (onlyFaultySurvivors(forecast).length > 0) return 'harm';
+  const isRisky =
     uncertainQuorums(forecast).length + alreadyLostQuorums(forecast).length + forecast.gone.length > 0;
-  return isDoubtful ? 'risk' : 'safe';
+  return isRisky ? 'risk' : 'safe';
 };
 
 const subjectOf = (topology: Topology, stop: Stop): string => {
@@ -97,7 +97,7 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
 const usersText = (topology: Topology, forecast: StopEffects): readonly string[] => {
   const sentence = (state: CapabilityChange['during'], ending: string): readonly string[] => {
-    const changes = forecast.capabilities.filter((one) => isWorsened(one) && one.during === state);
+    const changes = forecast.capabilities.filter((change) => isWorsened(change) && change.during === state);
     return changes.length === 0 ? [] : [capabilitySentence(forUsers(topology, changes), ending)];
   };
   return [
@@ -111,22 +111,22 @@ const votesText = ({ during, expected }: QuorumChange): string => `${during} of 
 
 /** Describes the remaining votes or, without a quorum, the remaining instances. */
 const remainingText = (topology: Topology, { quorums, stop, during }: StopEffects): string => {
-  const [first, ...others] = quorums;
+  const [first, ...otherQuorums] = quorums;
   if (first !== undefined) {
-    const isSame = others.every((other) => votesText(other) === votesText(first));
+    const isSame = otherQuorums.every((other) => votesText(other) === votesText(first));
     return isSame ? `quorum stays ${votesText(first)}` : 'every quorum holds';
   }
   if (stop.kind === 'node') return 'every service works elsewhere';
-  const all = membersOf(during, stop.service);
-  return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} instances remain`;
+  const members = membersOf(during, stop.service);
+  return `${members.filter(isWorking).length} of ${members.length} ${serviceTitle(topology, stop.service)} instances remain`;
 };
 
 /** "No IAM would be left." A lost service of which some instances keep running gets a sentence of its own. */
 const lostServicesText = (topology: Topology, { gone, during }: StopEffects): string => {
   const { stopped, standby, running } = Object.groupBy(gone, (name) => {
-    const members = membersOf(during, name).map((one) => ({
-      ...one,
-      unreachable: isOutOfReach(during, one.node),
+    const members = membersOf(during, name).map((member) => ({
+      ...member,
+      unreachable: isOutOfReach(during, member.node),
     }));
     if (isPrimaryLost(members)) return 'standby';
     return members.some(({ unit, unreachable }) => !unreachable && isUp(unit)) ? 'running' : 'stopped';
@@ -143,17 +143,18 @@ const lostServicesText = (topology: Topology, { gone, during }: StopEffects): st
 
 const harmText = (topology: Topology, forecast: StopEffects): string => {
   const [quorum] = brokenQuorums(forecast);
-  const users = usersText(topology, forecast).join(' ') || noImpactText(topology, forecast);
+  const userImpact = usersText(topology, forecast).join(' ') || noImpactText(topology, forecast);
   if (quorum !== undefined)
-    return `Breaks ${serviceTitle(topology, quorum.service)}'s quorum: ${votesText(quorum)}. ${users}`;
-  const [faulty] = faultyRemainders(forecast);
+    return `Breaks ${serviceTitle(topology, quorum.service)}'s quorum: ${votesText(quorum)}. ${userImpact}`;
+  const [faulty] = onlyFaultySurvivors(forecast);
   if (faulty?.[0] !== undefined && forecast.gone.length === 0) {
     const nodes = sentenceList(faulty.map(({ node }) => node));
-    return `${serviceTitle(topology, faulty[0].service)} would be left only on ${nodes}, where it fails. ${users}`;
+    return `${serviceTitle(topology, faulty[0].service)} would be left only on ${nodes}, where it fails. ${userImpact}`;
   }
   const isHeld = forecast.quorums.length > 0 && forecast.quorums.every(({ becomes }) => becomes === 'held');
   const votes = isHeld ? ` ${asSentence(remainingText(topology, forecast))}.` : '';
-  return `${forecast.gone.length === 0 ? '' : `${lostServicesText(topology, forecast)} `}${users}${votes}`;
+  const lostServices = forecast.gone.length === 0 ? '' : `${lostServicesText(topology, forecast)} `;
+  return `${lostServices}${userImpact}${votes}`;
 };
 
 /** "node03 votes": the members whose vote is not known. */
@@ -171,7 +172,9 @@ const riskSummary = (topology: Topology, forecast: StopEffects): string => {
   const [lost] = alreadyLostQuorums(forecast);
   if (lost !== undefined) {
     const title = serviceTitle(topology, lost.service);
-    return `${title}'s quorum is already lost: ${votesText(lost)} left. ${unknownImpactText(topology, forecast) === undefined ? 'No further user impact.' : noImpactText(topology, forecast)}`;
+    const isImpactKnown = unknownImpactText(topology, forecast) === undefined;
+    const impact = isImpactKnown ? 'No further user impact.' : noImpactText(topology, forecast);
+    return `${title}'s quorum is already lost: ${votesText(lost)} left. ${impact}`;
   }
   return `${lostServicesText(topology, forecast)} ${noImpactText(topology, forecast)}`;
 };
@@ -202,6 +205,7 @@ export const sentenceOf = ({ topology }: Cluster, forecast: StopEffects, severit
 export const leftDownText = (stop: Stop, { leftDown }: Cascade): string => {
   if (stop.kind === 'node') return 'The next boot starts everything again.';
   if (leftDown.length === 0) return '';
-  const rest = leftDown.length === 1 ? unitLabel(leftDown[0] ?? '') : `the other ${leftDown.length} units`;
-  return `Starting ${stop.service} does not restart ${rest}. Use :bring up for that.`;
+  const unitsText =
+    leftDown.length === 1 ? unitLabel(leftDown[0] ?? '') : `the other ${leftDown.length} units`;
+  return `Starting ${stop.service} does not restart ${unitsText}. Use :bring up for that.`;
 };

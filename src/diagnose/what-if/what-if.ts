@@ -83,7 +83,9 @@ const stoppedOf = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode): Stopped 
 
 /** The services that no longer do their work. */
 const lostServices = (cluster: ClusterHealth): ReadonlySet<ServiceName> =>
-  new Set([...cluster.services.values()].flatMap((one) => (servesNobody(cluster, one) ? one.name : [])));
+  new Set(
+    [...cluster.services.values()].flatMap((service) => (servesNobody(cluster, service) ? service.name : [])),
+  );
 
 /** A service that needs several others goes on with a part of its work until all of them are lost. */
 const failsWithout = (
@@ -108,12 +110,14 @@ const failingWithout = (
   lost: ReadonlySet<ServiceName>,
 ): ReadonlySet<InstanceId> => {
   const { topology } = during;
-  const isAnywhere = !servicesAlike(topology).has(lostService);
-  const isThere = (node: NodeName): boolean => during.instances.has(instanceId(lostService, node));
+  const affectsAllNodes = !servicesAlike(topology).has(lostService);
+  const runsLostService = (node: NodeName): boolean => during.instances.has(instanceId(lostService, node));
   const failing = dependentsOf(topology, lostService)
-    .filter((one) => failsWithout(one, during, lost))
+    .filter((dependent) => failsWithout(dependent, during, lost))
     .flatMap(({ service, by }) =>
-      instancesOf(during, service).filter(({ node }) => by === 'needs' || isAnywhere || isThere(node)),
+      instancesOf(during, service).filter(
+        ({ node }) => by === 'needs' || affectsAllNodes || runsLostService(node),
+      ),
     );
   return new Set(failing.map(({ id }) => id));
 };
@@ -152,32 +156,38 @@ const quorumChanges = (
   during: ClusterHealth,
   { instances }: Stopped,
 ): readonly QuorumChange[] =>
-  [...before.services.values()].flatMap(({ name, quorum: was }): QuorumChange | [] => {
-    const becomes = during.services.get(name)?.quorum;
-    if (was === undefined || becomes === undefined) return [];
-    const isTouched = was.members.some((node) => instances.has(instanceId(name, node)));
-    if (!isTouched && was.standing === becomes.standing) return [];
-    const leads = was.leader !== undefined && instances.has(instanceId(name, was.leader));
+  [...before.services.values()].flatMap(({ name, quorum: quorumBefore }): QuorumChange | [] => {
+    const quorumDuring = during.services.get(name)?.quorum;
+    if (quorumBefore === undefined || quorumDuring === undefined) return [];
+    const stopsMember = quorumBefore.members.some((node) => instances.has(instanceId(name, node)));
+    if (!stopsMember && quorumBefore.standing === quorumDuring.standing) return [];
+    const stopsLeader =
+      quorumBefore.leader !== undefined && instances.has(instanceId(name, quorumBefore.leader));
     return {
       service: name,
-      expected: becomes.expected,
-      needed: becomes.needed,
-      before: was.votes,
-      during: becomes.votes,
-      was: was.standing,
-      becomes: becomes.standing,
-      leader: leads ? was.leader : undefined,
-      unseen: unseenMembers(during, becomes),
+      expected: quorumDuring.expected,
+      needed: quorumDuring.needed,
+      before: quorumBefore.votes,
+      during: quorumDuring.votes,
+      was: quorumBefore.standing,
+      becomes: quorumDuring.standing,
+      leader: stopsLeader ? quorumBefore.leader : undefined,
+      unseen: unseenMembers(during, quorumDuring),
     };
   });
 
 const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly Loss[] =>
   [...during.instances.values()].flatMap((instance): Loss[] => {
-    const known = before.instances.get(instance.id);
-    const was = known && ownVerdict(known);
+    const previousState = before.instances.get(instance.id);
+    const previousVerdict = previousState && ownVerdict(previousState);
     const verdict = ownVerdict(instance);
     const { id, service, node, blockedBy } = instance;
-    if (instances.has(id) || verdict === was || (was !== 'ok' && was !== 'degraded')) return [];
+    if (
+      instances.has(id) ||
+      verdict === previousVerdict ||
+      (previousVerdict !== 'ok' && previousVerdict !== 'degraded')
+    )
+      return [];
     if (verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate')) return [];
     return [{ instance: id, service, node, without: blockedBy?.service ?? service }];
   });
@@ -187,8 +197,10 @@ const capabilityChanges = (
   during: readonly CapabilityState[],
 ): readonly CapabilityChange[] =>
   during.flatMap(({ id, title, state, because, isGuess, isDerived }, index): CapabilityChange[] => {
-    const was = before[index]?.state ?? 'works';
-    return was === state ? [] : [{ id, title, before: was, during: state, because, isGuess, isDerived }];
+    const previousStatus = before[index]?.state ?? 'works';
+    return previousStatus === state
+      ? []
+      : [{ id, title, before: previousStatus, during: state, because, isGuess, isDerived }];
   });
 
 /** Forecasts what changes while these units are stopped, from the current facts. */
@@ -199,12 +211,12 @@ export const forecastStop = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode)
   const losses = lossesOf(cluster, during, stopped);
   const stoppedServices = [...stopped.instances].flatMap((id) => cluster.instances.get(id)?.service ?? []);
   // The stop of an instance that does no work now takes nothing from users.
-  const working = [...stopped.instances, ...losses.map(({ instance }) => instance)].flatMap((id) => {
+  const workingServices = [...stopped.instances, ...losses.map(({ instance }) => instance)].flatMap((id) => {
     const { service = '', verdict } = cluster.instances.get(id) ?? {};
     return verdict === 'down' || verdict === 'blocked' || lostBefore.has(service) ? [] : [service];
   });
   return {
-    isHarmless: hasNoUserImpact(during, working),
+    isHarmless: hasNoUserImpact(during, workingServices),
     quorums: quorumChanges(cluster, during, stopped),
     losses,
     capabilities: capabilityChanges(cluster.capabilities, during.capabilities),
@@ -224,34 +236,34 @@ export const forecastStop = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode)
  */
 const startOrder = (topology: Topology, units: readonly UnitName[]): UnitName[] => {
   const ordered = new Set<UnitName>();
-  const entered = new Set<UnitName>();
+  const visited = new Set<UnitName>();
   const visit = (unit: UnitName): void => {
-    if (entered.has(unit)) return;
-    entered.add(unit);
-    const earlier = predecessorsOf(topology, unit);
-    for (const other of units) if (earlier.includes(other)) visit(other);
+    if (visited.has(unit)) return;
+    visited.add(unit);
+    const predecessors = predecessorsOf(topology, unit);
+    for (const other of units) if (predecessors.includes(other)) visit(other);
     ordered.add(unit);
   };
   for (const unit of units) visit(unit);
   return [...ordered];
 };
 
-const fromFacts = (unit: UnitFacts): StopFrom | undefined => {
+const stateFromFacts = (unit: UnitFacts): StopFrom | undefined => {
   if (isMissing(unit)) return undefined;
   if (isInactive(unit) || hasFailed(unit)) return hasJob(unit) ? 'coming' : undefined;
   return isActivating(unit) ? 'coming' : 'runs';
 };
 
 /** The unit's state before the stop; undefined when it is already down or does not exist. */
-const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
+const stateBeforeStop = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
   const observed = unitOn(cluster, node, unit);
   const [instance] = instancesWith(cluster, node, [unit]);
   // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
-  if (instance?.unit !== undefined) return fromFacts(observed ?? instance.unit);
-  const reported = (instance?.checks ?? []).map(({ verdict }) => verdict);
-  if (reported.includes('ok') || reported.includes('degraded')) return 'runs';
-  if (reported.includes('failing')) return undefined;
-  return observed === undefined ? 'unseen' : fromFacts(observed);
+  if (instance?.unit !== undefined) return stateFromFacts(observed ?? instance.unit);
+  const checkVerdicts = (instance?.checks ?? []).map(({ verdict }) => verdict);
+  if (checkVerdicts.includes('ok') || checkVerdicts.includes('degraded')) return 'runs';
+  if (checkVerdicts.includes('failing')) return undefined;
+  return observed === undefined ? 'unseen' : stateFromFacts(observed);
 };
 
 /** The units to stop on a node; none if the stop is not about it. */
@@ -270,12 +282,14 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const watched = watchedUnits(topology, node, snapshot);
-  const isKnown = (unit: UnitName): boolean => watched.some((one) => fits(unit, one));
-  const required = targets.flatMap((target) => requiredBy(topology, target, isKnown));
+  const isWatched = (unit: UnitName): boolean => watched.some((one) => fits(unit, one));
+  const required = targets.flatMap((target) => requiredBy(topology, target, isWatched));
   const closure = new Set([...targets, ...unitsThere(required, snapshot)]);
-  const statesBefore = new Map(watched.map((unit) => [unit, stopFrom(cluster, node.name, unit)] as const));
-  const touched = watched.filter((unit) => closure.has(unit));
-  const stopping = touched.filter((unit) => statesBefore.get(unit) !== undefined);
+  const statesBefore = new Map(
+    watched.map((unit) => [unit, stateBeforeStop(cluster, node.name, unit)] as const),
+  );
+  const affectedUnits = watched.filter((unit) => closure.has(unit));
+  const stopping = affectedUnits.filter((unit) => statesBefore.get(unit) !== undefined);
   // Steps without a snapshot are not worth reporting on their own.
   const isReported = (unit: UnitName): boolean =>
     statesBefore.get(unit) !== 'unseen' || serviceByUnit(topology, unit) !== undefined;
@@ -299,7 +313,7 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
       (unit) => !closure.has(unit) && statesBefore.get(unit) === 'runs' && wantsStoppedUnit(unit),
     ),
     leftDown: stopping.filter((unit) => !targets.includes(unit)),
-    idle: touched.filter((unit) => statesBefore.get(unit) === undefined),
+    idle: affectedUnits.filter((unit) => statesBefore.get(unit) === undefined),
   };
 };
 
@@ -307,7 +321,7 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
 export const whatIf = (cluster: Cluster, stop: Stop): WhatIf => {
   const cascades = cluster.inventory.nodes.flatMap((node) => cascadeOn(cluster, node, stop) ?? []);
   const stoppedUnits = new Map(cascades.map(({ node, stops }) => [node, stops.map(({ unit }) => unit)]));
-  const found = { stop, cascades, ...forecastStop(cluster, stoppedUnits) };
-  const severity = severityOf(found);
-  return { ...found, severity, sentence: sentenceOf(cluster, found, severity) };
+  const forecast = { stop, cascades, ...forecastStop(cluster, stoppedUnits) };
+  const severity = severityOf(forecast);
+  return { ...forecast, severity, sentence: sentenceOf(cluster, forecast, severity) };
 };

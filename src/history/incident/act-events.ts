@@ -4,7 +4,7 @@ import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import type { Act } from './acts.ts';
 
-/** The field `to` gives the row its colour, according to the result of the act. */
+/** The field `to` gives the row its colour, according to the result of the action. */
 export type ActEvent = ClusterEvent & { readonly act: Act };
 
 export const isAct = (event: ClusterEvent): event is ActEvent => 'act' in event;
@@ -30,31 +30,36 @@ const stateOf = ({ end, isManual }: Act, isRunning: boolean): { verdict: Verdict
 };
 
 /**
- * Builds a row with a text such as "done, by mara: recovered in 8 s". `isRunning` says what a missing end means: the act
- * is still running, or nobody recorded its end.
+ * Builds a row with a text such as "done, by mara: recovered in 8 s". `isRunning` says what a missing end means: the
+ * action is still running, or nobody recorded its end.
  */
-export const actEvent = (act: Act, isRunning: boolean): ActEvent => {
-  const { atMs, who, what, targets, end } = act;
-  const { verdict, result } = stateOf(act, isRunning);
+export const actEvent = (action: Act, isRunning: boolean): ActEvent => {
+  const { atMs, who, what, targets, end } = action;
+  const { verdict, result } = stateOf(action, isRunning);
   const summary = [result, who && `by ${who}`].filter(Boolean).join(', ');
   const details = [targets.length > 1 && what, end?.detail !== result && end?.detail].filter(Boolean);
   const reason = [summary, ...details].join(': ');
-  return { seq: atMs, atMs, subject: subjectOf(targets), from: undefined, to: verdict, reason, act };
+  return { seq: atMs, atMs, subject: subjectOf(targets), from: undefined, to: verdict, reason, act: action };
 };
 
-/** Inserts `others` among `events` by time. Both are newest first, and keep their order even if the clock was set back. */
+/**
+ * Inserts `insertions` among `events` by time. Both are newest first, and keep their order even if the clock was set
+ * back.
+ */
 export const inOrderOfTime = (
   events: readonly ClusterEvent[],
-  others: readonly ClusterEvent[],
+  insertions: readonly ClusterEvent[],
 ): readonly ClusterEvent[] => {
   const rows: ClusterEvent[] = [];
-  let next = 0;
+  let nextIndex = 0;
   for (const event of events) {
-    for (let other = others[next]; other !== undefined && other.atMs > event.atMs; other = others[next]) {
-      rows.push(other);
-      next += 1;
+    let insertion = insertions[nextIndex];
+    while (insertion !== undefined && insertion.atMs > event.atMs) {
+      rows.push(insertion);
+      nextIndex += 1;
+      insertion = insertions[nextIndex];
     }
     rows.push(event);
   }
-  return [...rows, ...others.slice(next)];
+  return [...rows, ...insertions.slice(nextIndex)];
 };

@@ -33,7 +33,7 @@ export type Act = {
   readonly reason?: string;
   /** The id of the rollout that this action is a step of. */
   readonly partOf?: string;
-  /** The act comes from a sudo log, which does not record how a command ended. */
+  /** The action comes from a sudo log, which does not record how a command ended. */
   readonly isManual?: true;
   /** Absent if no end was recorded. `outcome` is short ("failed"), and `detail` explains or repeats it. */
   readonly end?: { readonly atMs: number; readonly outcome: string; readonly detail: string };
@@ -53,8 +53,8 @@ const OUTCOME_TEXTS: Readonly<Record<string, string>> = {
 };
 
 /** The advice in `text` is removed, because it was meant for the operator at the time. */
-const endOf = (atMs: number | undefined, recorded = '', text = ''): Act['end'] => {
-  const outcome = OUTCOME_TEXTS[recorded] ?? 'result unknown';
+const endOf = (atMs: number | undefined, recordedOutcome = '', text = ''): Act['end'] => {
+  const outcome = OUTCOME_TEXTS[recordedOutcome] ?? 'result unknown';
   return atMs === undefined ? undefined : { atMs, outcome, detail: withoutRemedy(text) || outcome };
 };
 
@@ -95,11 +95,11 @@ const fromRollout = ({ plan, ...rollout }: Rollout): Act => ({
   end: endOf(rollout.endedAtMs, rollout.state, rollout.words),
 });
 
-/** Keeps the last act with each id, and sorts them oldest first. */
-export const uniqueActs = (acts: readonly Act[]): readonly Act[] =>
-  [...new Map(acts.map((act) => [act.id, act])).values()].toSorted((a, b) => a.atMs - b.atMs);
+/** Keeps the last action with each id, and sorts them oldest first. */
+export const uniqueActs = (actions: readonly Act[]): readonly Act[] =>
+  [...new Map(actions.map((action) => [action.id, action])).values()].toSorted((a, b) => a.atMs - b.atMs);
 
-/** Returns each act once, oldest first. The audit log takes precedence, because it has the operator and the reason. */
+/** Returns each action once, oldest first. The audit log takes precedence, because it has the operator and the reason. */
 export const actsOf = (
   audit: readonly AuditEntry[],
   actions: readonly Action[],
@@ -119,7 +119,9 @@ const ownerName = (unit: string, topology: Topology): string =>
   (topology.services.find((service) => hasUnit(service, unit)) ?? stepByName(topology, unit))?.name ??
   unitLabel(unit);
 
-/** Converts the commands of a sudo log that start or stop something. A command with several units gives several acts. */
+/**
+ * Converts the commands of a sudo log that start or stop something. A command with several units gives several actions.
+ */
 export const asActs = (
   commands: readonly SudoAct[],
   topologyOn: (node: NodeName) => Topology,
@@ -140,12 +142,14 @@ export const asActs = (
 /** The clock of a node may differ from ours by this much unnoticed. */
 const CLOCK_ERROR_MS = 2000;
 
-/** True if the act was running on the node at some time of the period. */
+/** True if the action was running on the node at some time of the period. */
 export const ranOn = ({ targets, atMs, end }: Act, node: NodeName, fromMs: number, toMs = fromMs): boolean =>
   targets.some((target) => (partsOf(target).node || target) === node) &&
   atMs <= toMs + CLOCK_ERROR_MS &&
   (end?.atMs ?? atMs) >= fromMs - CLOCK_ERROR_MS;
 
-/** True if the change is a call of systemctl that the act itself made. */
-export const isCommandOf = (act: Act, change: Change & { readonly node: NodeName }): boolean =>
-  change.kind === 'sudo' && change.command.startsWith('systemctl ') && ranOn(act, change.node, change.atMs);
+/** True if the change is a call of systemctl that the action itself made. */
+export const isCommandOf = (action: Act, change: Change & { readonly node: NodeName }): boolean =>
+  change.kind === 'sudo' &&
+  change.command.startsWith('systemctl ') &&
+  ranOn(action, change.node, change.atMs);

@@ -53,7 +53,7 @@ const rowText = (change: Change): string => (change.kind === 'file' ? change.pat
 
 const burstsOn = (node: NodeName, changes: readonly Change[]) =>
   groupRuns(
-    // A start or stop with sudo already has a row as an act.
+    // A start or stop with sudo already has a row as an action.
     changes.filter((change) => !(change.kind === 'sudo' && isSudoAct(change.command))),
     ({ kind }) => kind,
     ({ kind, atMs }, previous) => ['file', 'package'].includes(kind) && atMs - previous.atMs <= BURST_MS,

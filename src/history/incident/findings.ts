@@ -36,7 +36,7 @@ export type FindingSample = {
 /** A finding with the period in which it was reported. */
 export type Fault = FindingSample & TrackedPeriod;
 
-/** A state that lasted less than this was only an interim result while the answers of the nodes arrived. */
+/** A state that lasted less than this was only an interim result while the responses of the nodes arrived. */
 export const TRANSIENT_MS = 3000;
 
 /** The checks that one fault affects fail within this time of each other. */
@@ -89,33 +89,37 @@ const continues = (later: Fault, earlier: Fault): boolean =>
  * equally large ones by the longest. Log lines and clues arrive late and expire, so they may come from any phase.
  */
 const mergePhases = (phases: readonly Fault[], isMain: (phase: Fault) => boolean): readonly Fault[] => {
-  const ranked = sortByScores(phases, (phase) => [isMain(phase), sizeOf(phase), phase.toMs - phase.fromMs]);
+  const rankedPhases = sortByScores(phases, (phase) => [
+    isMain(phase),
+    sizeOf(phase),
+    phase.toMs - phase.fromMs,
+  ]);
   const clues: Clue[] = [];
-  for (const phase of ranked) {
-    clues.push(...phase.clues.filter(({ label }) => !clues.some((known) => known.label === label)));
+  for (const phase of rankedPhases) {
+    clues.push(...phase.clues.filter(({ label }) => !clues.some((existing) => existing.label === label)));
   }
   const { onset, isOlder = false } = phases[0] ?? {};
   const period = enclosingPeriod(phases);
-  return ranked.slice(0, 1).map((largest) => ({
+  return rankedPhases.slice(0, 1).map((largest) => ({
     ...largest,
     ...period,
     // The fault cannot have begun after it was detected.
     onset: onset && { ...onset, toMs: Math.max(onset.fromMs, Math.min(onset.toMs, period.fromMs)) },
     isOlder,
-    log: ranked.find(({ log }) => log !== undefined)?.log,
+    log: rankedPhases.find(({ log }) => log !== undefined)?.log,
     clues,
   }));
 };
 
 /** A symptom looks like a fault of its own if it is detected before its cause, or outlasts the cause for a moment. */
 const isSymptomOf = (symptom: Fault, cause: Fault): boolean => {
-  const explained = new Set([...cause.subjects, ...cause.affected]);
+  const explainedSubjects = new Set([...cause.subjects, ...cause.affected]);
   return (
     sizeOf(symptom) < sizeOf(cause) &&
     symptom.fromMs >= cause.fromMs - SPREAD_MS &&
     symptom.fromMs <= cause.toMs + SPREAD_MS &&
     symptom.toMs <= cause.toMs + RECOVERY_MS &&
-    symptom.subjects.every((name) => explained.has(name))
+    symptom.subjects.every((name) => explainedSubjects.has(name))
   );
 };
 
@@ -136,6 +140,9 @@ export const mergeFindings = (
   const faults = groups.flatMap((phases) => mergePhases(phases, isMain));
   const isNoise = (fault: Fault): boolean =>
     fault.toMs - fault.fromMs < TRANSIENT_MS || faults.some((other) => isSymptomOf(fault, other));
-  const main = faults.find(isMain);
-  return [...(main ? [main] : []), ...faults.filter((fault) => fault !== main && !isNoise(fault))];
+  const mainFault = faults.find(isMain);
+  return [
+    ...(mainFault ? [mainFault] : []),
+    ...faults.filter((fault) => fault !== mainFault && !isNoise(fault)),
+  ];
 };

@@ -1,5 +1,5 @@
 /**
- * Builds the history of one incident from the states of the cluster, which are judged again from a recording. The
+ * Builds the history of one incident from the states of the cluster, which are evaluated again from a recording. The
  * history holds the periods of the findings, the headlines and the lost capabilities, and the changes and actions of the
  * same time. A report is rendered from it. Pure.
  */
@@ -110,7 +110,7 @@ export const createIncident = () => {
   const capabilities = new Map<string, Loss>();
   const changesByNode = new Map<NodeName, Changes>();
   const firstBootIds = new Map<NodeName, string | undefined>();
-  let last: Cluster | undefined;
+  let lastCluster: Cluster | undefined;
 
   /** A capability whose state is unknown keeps its last known state, so that missing data do not end a loss. */
   const lossesIn = (cluster: Cluster): readonly Loss[] =>
@@ -118,17 +118,17 @@ export const createIncident = () => {
       const { id, title, state, isGuess } = capability;
       const isEffect = !cluster.capabilities.includes(capability);
       if (state !== 'unknown') capabilities.set(id, { title, state, isGuess, isEffect });
-      const known = capabilities.get(id);
-      return known?.state === 'lost' || known?.state === 'degraded' ? [known] : [];
+      const lastKnownState = capabilities.get(id);
+      return lastKnownState?.state === 'lost' || lastKnownState?.state === 'degraded' ? [lastKnownState] : [];
     });
 
   const add = (cluster: Cluster): void => {
     const { atMs, facts, verdict, headline } = cluster;
-    if (last !== undefined && atMs - last.atMs > GAP_MS) {
+    if (lastCluster !== undefined && atMs - lastCluster.atMs > GAP_MS) {
       for (const tracker of Object.values(trackers)) tracker.interrupt();
       capabilities.clear();
     }
-    last = cluster;
+    lastCluster = cluster;
     const services = [...cluster.services.values()].map(({ name, verdict }) => ({ name, verdict }));
     const findings = faultFindings(cluster).map((cause) => sampleFinding(cause, cluster));
     trackers.statuses.update(atMs, [statusOf(cluster)]);
@@ -144,21 +144,21 @@ export const createIncident = () => {
   const finish = (): Incident | undefined => {
     const statuses = trackers.statuses.periods();
     const worst = worstStatus(statuses);
-    const final = last;
-    if (worst === undefined || final === undefined) return undefined;
+    const finalCluster = lastCluster;
+    if (worst === undefined || finalCluster === undefined) return undefined;
     const isMain = ({ id, fromMs, toMs }: Fault): boolean =>
       id === worst.findingId && fromMs <= worst.toMs && toMs >= worst.fromMs;
     const faults = mergeFindings(trackers.findings.periods(), isMain);
-    const main = faults.find(isMain);
+    const mainFault = faults.find(isMain);
     const outages = statuses.filter(({ verdict }) => verdict === 'down');
-    const period = enclosingPeriod(worst.verdict === 'down' ? outages : [main ?? worst]);
-    const onsetMs = (main?.onset ?? period).fromMs;
+    const period = enclosingPeriod(worst.verdict === 'down' ? outages : [mainFault ?? worst]);
+    const onsetMs = (mainFault?.onset ?? period).fromMs;
     const impactMs = totalMs(statuses.filter(({ mayAffectUsers }) => mayAffectUsers));
     return {
       ...period,
       worst,
       healthyMs: statuses.find(({ verdict, fromMs }) => verdict === 'ok' && fromMs >= period.toMs)?.fromMs,
-      faults: faults.map((fault) => ({ ...fault, recovery: recoveryOf(fault, final, firstBootIds) })),
+      faults: faults.map((fault) => ({ ...fault, recovery: recoveryOf(fault, finalCluster, firstBootIds) })),
       headlines: trackers.headlines.periods(),
       services: trackers.services.periods(),
       losses: trackers.losses.periods(),
@@ -186,9 +186,9 @@ export const actionWindow = ({ faults, fromMs, toMs, healthyMs, isOpen }: Incide
 /** Adds those of the actions that ran during the incident, and removes their own commands from its changes. */
 export const withActs = (incident: Incident, candidates: readonly Act[]): Incident => {
   const { fromMs, toMs } = actionWindow(incident);
-  const acts = candidates
+  const actions = candidates
     .filter(({ atMs, end }) => atMs <= toMs && (end?.atMs ?? atMs) >= fromMs)
     .toSorted((a, b) => a.atMs - b.atMs);
-  const changes = incident.changes.filter((change) => !acts.some((act) => isCommandOf(act, change)));
-  return { ...incident, acts, changes };
+  const changes = incident.changes.filter((change) => !actions.some((action) => isCommandOf(action, change)));
+  return { ...incident, acts: actions, changes };
 };

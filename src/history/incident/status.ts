@@ -1,6 +1,6 @@
 /**
  * Rates how bad the state of a cluster is, and picks the worst state of an incident. Its headline becomes the title of
- * the report, and of the line that tells a late operator about the last incident. Pure.
+ * the report, and of the line that informs an operator who arrives later about the last incident. Pure.
  */
 
 import { hasNoUserImpact } from '../../diagnose/impact/evidence.ts';
@@ -29,15 +29,15 @@ export type ClusterStatus = {
 
 export const statusOf = (cluster: Cluster): ClusterStatus => {
   const { verdict, headline, capabilities } = cluster;
-  const [first] = faultFindings(cluster);
+  const [mainFinding] = faultFindings(cluster);
   return {
     verdict,
     sentence: headline.sentence,
     users: headline.users,
-    findingId: first?.id,
-    isOriginalFault: first !== undefined && !isAftermath(first),
+    findingId: mainFinding?.id,
+    isOriginalFault: mainFinding !== undefined && !isAftermath(mainFinding),
     lostCapabilities: capabilities.filter(({ state }) => state === 'lost').length,
-    extent: first ? first.subjects.length + first.explains.length : 0,
+    extent: mainFinding ? mainFinding.subjects.length + mainFinding.explains.length : 0,
     mayAffectUsers: isTrouble(verdict) && !hasNoUserImpact(cluster),
   };
 };

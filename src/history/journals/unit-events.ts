@@ -39,14 +39,25 @@ const MEANINGS: Readonly<
 /** The messages about one end of a unit are logged within this time. */
 const SAME_END_MS = 2000;
 
-/** The subject is the instance that the unit belongs to, or else the node. The text names the unit if that is ambiguous. */
+/**
+ * The subject is the instance that the unit belongs to, or else the node. The text names the unit if that is ambiguous.
+ */
 const describe = (unit: UnitName | undefined, text: string, { services, node }: JournalSource) => {
-  const service = services.find((one) => node.services.includes(one.name) && unit && hasUnit(one, unit));
+  const service = services.find(
+    (candidate) => node.services.includes(candidate.name) && unit && hasUnit(candidate, unit),
+  );
   const subject: JournalEvent['subject'] = service
     ? { kind: 'instance', service: service.name, node: node.name }
     : { kind: 'node', name: node.name };
-  const told = unit && (!service || hasSeveralUnits(service)) ? `${unit} ${text}` : text;
-  return { subject, told, reason: `${MARK}${told}` };
+  const message = unit && (!service || hasSeveralUnits(service)) ? `${unit} ${text}` : text;
+  return { subject, told: message, reason: `${MARK}${message}` };
+};
+
+/** Adds the reason to the text of a failure, as in "failed, exit 3". `exit` is the last exit of the unit's process. */
+const withFailureDetail = (text: string, change: Change, exit: Exit | undefined): string => {
+  if (change.kind !== 'failed') return text;
+  const detail = resultText({ result: change.result, exitHow: exit?.how, exitCode: exit?.status });
+  return detail ? `${text}, ${detail}` : text;
 };
 
 /** `records` are oldest first. Returns the events newest first. */
@@ -66,17 +77,15 @@ export const unitEvents = (
     if (change.kind === 'booted') lastEvents.clear();
     const { to, text, replaces } = MEANINGS[change.kind];
     const atMs = Math.floor((keysUs[index] ?? atUs) / 1000);
-    const [last, exit] = [lastEvents.get(unit), exits.get(unit)];
-    const replacesLast = last !== undefined && last.change === replaces && atMs - last.atMs <= SAME_END_MS;
+    const [lastEvent, exit] = [lastEvents.get(unit), exits.get(unit)];
+    const replacesLast =
+      lastEvent !== undefined && lastEvent.change === replaces && atMs - lastEvent.atMs <= SAME_END_MS;
     // systemd also logs "Stopped" before it restarts a unit that has already ended.
-    const hasEnded = last?.change === 'failed' || last?.change === 'ended';
+    const hasEnded = lastEvent?.change === 'failed' || lastEvent?.change === 'ended';
     if (change.kind === 'stopped' && hasEnded && !replacesLast) continue;
     exits.delete(unit);
-    const detail =
-      change.kind === 'failed' &&
-      resultText({ result: change.result, exitHow: exit?.how, exitCode: exit?.status });
     const event: JournalEvent = {
-      ...describe(unit, detail ? `${text}, ${detail}` : text, source),
+      ...describe(unit, withFailureDetail(text, change, exit), source),
       // The node's own timestamp identifies the event, even if the correction of its clock changes later.
       seq: -atUs,
       atMs,
@@ -87,9 +96,9 @@ export const unitEvents = (
       unit,
     };
     // A unit that cannot start repeats the same failure, and fails a last time without a process when systemd gives up.
-    const failsAgain = change.kind === 'failed' && last?.change === 'failed';
-    if (failsAgain && (exit === undefined || last.told === event.told)) continue;
-    if (replacesLast) events.delete(last);
+    const failsAgain = change.kind === 'failed' && lastEvent?.change === 'failed';
+    if (failsAgain && (exit === undefined || lastEvent.told === event.told)) continue;
+    if (replacesLast) events.delete(lastEvent);
     events.add(event);
     lastEvents.set(unit, event);
   }

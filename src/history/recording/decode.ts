@@ -1,4 +1,8 @@
-/** Decodes the lines of a recording: a header, the initial state, and one line for each moment. Pure. */
+/**
+ * Decodes the lines of a recording: a header, the initial state, and one line for each moment, which is one evaluation
+ * of the cluster. Verdicts are not stored, apart from the memory: the fields that one evaluation passes to the next.
+ * Pure.
+ */
 
 import * as z from 'zod';
 import { judge } from '../../diagnose/judge.ts';
@@ -36,7 +40,7 @@ const headerSchema = z.object({
 
 const eventsSchema = z.array(eventSchema);
 
-const startSchema = z.object({
+const initialStateSchema = z.object({
   atMs: z.number(),
   facts: factsSchema,
   memory: memorySchema,
@@ -45,15 +49,18 @@ const startSchema = z.object({
   rollouts: z.array(rolloutSchema),
 });
 
-const numbers = z.array(z.number()).default([]);
+const numberList = z.array(z.number()).default([]);
 
 const momentSchema = z.object({
+  /** The time of the moment, ms since the epoch. The keys are single letters to save space. */
   t: z.number(),
   /** Repeated results, two numbers each: the index of the check, and the ms before `t`. */
-  r: numbers,
+  r: numberList,
   /** Repeated snapshots, three numbers each: the index of the node, the ms before `t`, and its clock drift in µs. */
-  u: numbers,
+  u: numberList,
+  /** The console's lag, if it has changed. */
   l: lagSchema.nullable().optional(),
+  /** The delta of the memory. */
   m: z.unknown().optional(),
   /** Observations, events, actions and rollouts. They are sanitised before they are validated. */
   o: z.array(z.unknown()).default([]),
@@ -63,7 +70,7 @@ const momentSchema = z.object({
 });
 
 /** Parses the header line. Throws `Unreadable` if the file has another format or version. */
-const firstOf = (line: string): unknown => {
+const parseHeader = (line: string): unknown => {
   const value = parsed(line);
   const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
   if (format !== FORMAT) throw new Unreadable('it is not a plasmatop recording');
@@ -73,45 +80,48 @@ const firstOf = (line: string): unknown => {
   return value;
 };
 
-const factsOf = (
-  written: WrittenFacts,
+const decodeFacts = (
+  storedFacts: WrittenFacts,
   targets: readonly CheckTarget[],
   { nodes }: Inventory,
 ): ClusterFacts => {
-  if (written.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
+  if (storedFacts.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
   const checks = targets.map((target, index): [CheckTarget['id'], CheckFacts] => {
-    const { results, failuresInRow, passesInRow, history, ...indexes } = written.checks[
+    const { results, failuresInRow, passesInRow, history, ...indexes } = storedFacts.checks[
       index
     ] as WrittenCheck;
-    const known: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
+    const resultsByField: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
     for (const name of RESULTS) {
       const result = results[indexes[name] ?? -1];
-      if (result !== undefined) known[name] = result;
+      if (result !== undefined) resultsByField[name] = result;
     }
-    return [target.id, { target, ...known, failuresInRow, passesInRow, history }];
+    return [target.id, { target, ...resultsByField, failuresInRow, passesInRow, history }];
   });
   const { links } = emptyFacts([], nodes, 0);
-  return { ...written, checks: new Map(checks), links: new Map([...links, ...written.links]) };
+  return { ...storedFacts, checks: new Map(checks), links: new Map([...links, ...storedFacts.links]) };
 };
 
-/** Rebuilds a `Cluster` with only the fields that `judge` reads from the previous judgement. */
-const remembered = ({ instances, services, nodes, series }: Memory, blank: Cluster): Cluster => ({
-  ...blank,
+/** Rebuilds a `Cluster` with only the fields that `judge` reads from the previous evaluation. */
+const clusterFromMemory = (
+  { instances, services, nodes, series }: Memory,
+  emptyCluster: Cluster,
+): Cluster => ({
+  ...emptyCluster,
   ...(series && { series }),
   instances: new Map(
-    instances.map((one) => [
-      one.id,
-      { ...one, word: '', reason: undefined, stale: false, checks: [], insecure: false },
+    instances.map((stored) => [
+      stored.id,
+      { ...stored, word: '', reason: undefined, stale: false, checks: [], insecure: false },
     ]),
   ),
-  services: new Map(services.map((one) => [one.name, { ...one, reason: undefined, instances: [] }])),
+  services: new Map(services.map((stored) => [stored.name, { ...stored, reason: undefined, instances: [] }])),
   nodes: new Map(
-    nodes.map((one) => [
-      one.name,
+    nodes.map((stored) => [
+      stored.name,
       {
-        ...one,
+        ...stored,
         reason: undefined,
-        steps: one.steps.map((step) => ({ ...step, reason: { kind: 'unseen' } })),
+        steps: stored.steps.map((step) => ({ ...step, reason: { kind: 'unseen' } })),
         hostFaults: [],
         link: { state: 'none' },
       },
@@ -119,7 +129,7 @@ const remembered = ({ instances, services, nodes, series }: Memory, blank: Clust
   ),
 });
 
-/** Returns the raw newest observation of each subject in the initial state. `start` must fit `startSchema`. */
+/** Returns the raw newest observation of each subject in the initial state. `start` must fit `initialStateSchema`. */
 const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string, unknown> => {
   const { facts } = start as {
     readonly facts: {
@@ -153,91 +163,107 @@ const numberAt = (list: readonly number[], index: number): number => list[index]
 
 /**
  * Returns a function that decodes the observations of each line, and must get the lines oldest first. `facts` is the
- * initial state. `known` holds the raw last observation of each subject, to which deltas are applied.
+ * initial state. `lastBySubject` holds the raw last observation of each subject, to which deltas are applied.
  */
 const createObservationReader = (
   facts: ClusterFacts,
   { nodes }: Inventory,
-  known: Map<string, unknown>,
+  lastBySubject: Map<string, unknown>,
 ): ((entries: Entries) => readonly Observation[]) => {
   const targets = [...facts.checks.values()].map(({ target }) => target);
   const results = new Map<string, ProbeResult>();
   for (const [id, { last }] of facts.checks) if (last !== undefined) results.set(id, last);
   const snapshots = new Map<string, NodeUnits>(facts.units);
-  const keep = (observation: Observation): Observation => {
+  const remember = (observation: Observation): Observation => {
     if (observation.kind === 'probe') results.set(observation.check, observation.result);
     if (observation.kind === 'units') snapshots.set(observation.node, observation.snapshot);
     return observation;
   };
-  const resultAt = (index: number, atMs: number): Observation => {
+  const repeatedResult = (index: number, atMs: number): Observation => {
     const check = targets[index]?.id;
     const result = check && results.get(check);
     if (check === undefined || !result) throw new Unreadable('it repeats a result that it does not have');
     return { kind: 'probe', check, result: { ...result, atMs } };
   };
-  const snapshotAt = (index: number, atMs: number, aheadUs: number): Observation => {
+  const repeatedSnapshot = (index: number, atMs: number, driftUs: number): Observation => {
     const node = nodes[index]?.name;
-    const before = node === undefined ? undefined : snapshots.get(node);
-    if (node === undefined || before?.monotonicMs === undefined) {
+    const previous = node === undefined ? undefined : snapshots.get(node);
+    if (node === undefined || previous?.monotonicMs === undefined) {
       throw new Unreadable('it repeats a snapshot that it does not have');
     }
-    const { monotonicMs } = before;
-    const now = expectedMonotonicMs({ atMs: before.atMs, monotonicMs }, atMs, aheadUs);
-    return { kind: 'units', node, snapshot: { ...before, atMs, monotonicMs: now } };
+    const { monotonicMs } = previous;
+    const nodeTimeMs = expectedMonotonicMs({ atMs: previous.atMs, monotonicMs }, atMs, driftUs);
+    return { kind: 'units', node, snapshot: { ...previous, atMs, monotonicMs: nodeTimeMs } };
   };
-  const written = (entry: unknown): Observation => {
+  const decodeEntry = (entry: unknown): Observation => {
     if (!Array.isArray(entry)) return checked(observationSchema, cleaned(entry));
     const [subject, delta] = entry as readonly unknown[];
     if (typeof subject !== 'string') throw new Unreadable('an observation is about nothing');
-    const value = cleaned(changed(known.get(subject), delta));
-    known.set(subject, value);
-    return keep(checked(observationSchema, value));
+    const value = cleaned(changed(lastBySubject.get(subject), delta));
+    lastBySubject.set(subject, value);
+    return remember(checked(observationSchema, value));
   };
-  return ({ t, r, u, o }) => {
+  return ({ t: momentMs, r: resultRepeats, u: snapshotRepeats, o: otherEntries }) => {
     const repeats: Observation[] = [];
-    for (let at = 0; at < r.length; at += 2) repeats.push(resultAt(numberAt(r, at), t - numberAt(r, at + 1)));
-    for (let at = 0; at < u.length; at += 3)
-      repeats.push(snapshotAt(numberAt(u, at), t - numberAt(u, at + 1), numberAt(u, at + 2)));
-    return [...repeats, ...o.map(written)];
+    for (let offset = 0; offset < resultRepeats.length; offset += 2)
+      repeats.push(
+        repeatedResult(numberAt(resultRepeats, offset), momentMs - numberAt(resultRepeats, offset + 1)),
+      );
+    for (let offset = 0; offset < snapshotRepeats.length; offset += 3)
+      repeats.push(
+        repeatedSnapshot(
+          numberAt(snapshotRepeats, offset),
+          momentMs - numberAt(snapshotRepeats, offset + 1),
+          numberAt(snapshotRepeats, offset + 2),
+        ),
+      );
+    return [...repeats, ...otherEntries.map(decodeEntry)];
   };
 };
 
 /** Decodes the header and the initial state. This function and the returned ones throw `Unreadable` on bad input. */
-export const openFile = ([first = '', second = '']: readonly string[]) => {
-  const { topology, inventory, options, ...zone } = checked(headerSchema, cleaned(firstOf(first)));
-  const raw = cleaned(parsed(second));
-  const { atMs: nowMs, memory, events, actions, ...written } = checked(startSchema, raw);
+export const openFile = ([headerLine = '', stateLine = '']: readonly string[]) => {
+  const { topology, inventory, options, ...zone } = checked(headerSchema, cleaned(parseHeader(headerLine)));
+  const rawState = cleaned(parsed(stateLine));
+  const { atMs: nowMs, memory, events, actions, ...initialState } = checked(initialStateSchema, rawState);
   const targets = expectedTargets(topology, inventory);
-  const facts = factsOf(written.facts, targets, inventory);
+  const facts = decodeFacts(initialState.facts, targets, inventory);
   const observed = { topology, inventory, options, facts, nowMs };
-  // Only `memory` matters to the next judgement, so the other fields can come from judging an empty cluster.
-  const blank = judge({
+  // Only `memory` matters to the next evaluation, so the other fields can come from evaluating an empty cluster.
+  const emptyCluster = judge({
     ...observed,
     inventory: { ...inventory, nodes: [] },
     facts: emptyFacts([], [], nowMs),
   });
-  const cluster = remembered(memory, blank);
-  const rollouts = withWritten([], written.rollouts.toReversed(), actions.toReversed());
+  const cluster = clusterFromMemory(memory, emptyCluster);
+  const rollouts = withWritten([], initialState.rollouts.toReversed(), actions.toReversed());
   const start: Recorded = { ...observed, timeZone: zoneIn(zone), cluster, events, rollouts };
-  const readObservations = createObservationReader(facts, inventory, subjectsIn(raw, targets));
-  let known = (raw as { readonly memory: unknown }).memory;
+  const readObservations = createObservationReader(facts, inventory, subjectsIn(rawState, targets));
+  let rawMemory = (rawState as { readonly memory: unknown }).memory;
 
   return {
     /** The state before the first moment. */
     start,
-    /** Returns the previous judgement for the moment that follows the last one read. */
-    remembered: (): Cluster => remembered(checked(memorySchema, cleaned(known)), blank),
+    /** Returns the previous evaluation for the moment that follows the last one read. */
+    remembered: (): Cluster => clusterFromMemory(checked(memorySchema, cleaned(rawMemory)), emptyCluster),
     /** Must be called for each moment, oldest first, because each is stored as a delta. */
     read: (line: string): Written => {
-      const { m, l, e, j, p, ...entries } = checked(momentSchema, parsed(line));
-      if (m !== undefined) known = changed(known, m);
+      const {
+        m: memoryDelta,
+        l: lag,
+        e: rawEvents,
+        j: rawActions,
+        p: rawRollouts,
+        ...entries
+      } = checked(momentSchema, parsed(line));
+      if (memoryDelta !== undefined) rawMemory = changed(rawMemory, memoryDelta);
       return {
         observations: readObservations(entries),
         atMs: entries.t,
-        changes: checked(eventsSchema, cleaned(e)),
-        actions: checked(startSchema.shape.actions, cleaned(j)),
-        rollouts: checked(startSchema.shape.rollouts, cleaned(p)),
-        lag: l,
+        changes: checked(eventsSchema, cleaned(rawEvents)),
+        actions: checked(initialStateSchema.shape.actions, cleaned(rawActions)),
+        rollouts: checked(initialStateSchema.shape.rollouts, cleaned(rawRollouts)),
+        lag,
       };
     },
   };
@@ -251,15 +277,15 @@ const ownerSchema = z.object({
  * Identifies the cluster of a file from its header alone, which is fast. `owner` is the id of the cluster, or its name
  * if it has none. Throws `Unreadable` if the file is not a recording.
  */
-export const ownerOf = ([first = '']: readonly string[]) => {
-  const { cluster, id = cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
+export const ownerOf = ([headerLine = '']: readonly string[]) => {
+  const { cluster, id = cluster, nodes } = checked(ownerSchema, parseHeader(headerLine)).inventory;
   return { cluster: sanitiseLine(cluster), owner: sanitiseLine(id), nodes: nodes.length };
 };
 
-const TIME = /^\{"t":(\d+(?:\.\d+)?)[,}]/u;
+const TIME_PREFIX = /^\{"t":(\d+(?:\.\d+)?)[,}]/u;
 
 /** Returns the time of a moment without parsing the whole line; `NaN` if the line is not a moment. */
-export const timeIn = (line: string): number => Number(TIME.exec(line)?.[1]);
+export const timeIn = (line: string): number => Number(TIME_PREFIX.exec(line)?.[1]);
 
 export const timesIn = (lines: readonly string[]): readonly number[] =>
   lines
@@ -268,19 +294,19 @@ export const timesIn = (lines: readonly string[]): readonly number[] =>
     .filter((timeMs) => !Number.isNaN(timeMs));
 
 /** Detects a line with events without parsing it. A JSON string cannot contain this, because its quotes are escaped. */
-const HAS_CHANGES = ',"e":[';
+const EVENTS_MARKER = ',"e":[';
 
 /** The changes that were seen while a file was written, oldest first. */
 export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
-    if (!line.includes(HAS_CHANGES)) continue;
-    const { e } = checked(momentSchema, parsed(line));
-    yield* checked(eventsSchema, cleaned(e)).toReversed();
+    if (!line.includes(EVENTS_MARKER)) continue;
+    const { e: rawEvents } = checked(momentSchema, parsed(line));
+    yield* checked(eventsSchema, cleaned(rawEvents)).toReversed();
   }
 }
 
 /** Returns the time of the last event before the file began; undefined if there was none. */
-export const lastChangeBefore = ([, second = '{}']: readonly string[]): number | undefined => {
-  const { events } = checked(z.object({ events: z.array(z.unknown()).default([]) }), parsed(second));
+export const lastChangeBefore = ([, stateLine = '{}']: readonly string[]): number | undefined => {
+  const { events } = checked(z.object({ events: z.array(z.unknown()).default([]) }), parsed(stateLine));
   return events.length === 0 ? undefined : checked(eventSchema, events[0]).atMs;
 };

@@ -19,7 +19,9 @@ export type Delta =
 const hasFields = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !(value instanceof Map);
 
-/** Returns the delta that turns `before` into `after`; undefined if they are equal. An undefined field counts as absent. */
+/**
+ * Returns the delta that turns `before` into `after`; undefined if they are equal. An undefined field counts as absent.
+ */
 export const deltaOf = (before: unknown, after: unknown): Delta | undefined => {
   if (Object.is(before, after)) return undefined;
   // An empty list and an object without fields would count as equal.
@@ -28,24 +30,29 @@ export const deltaOf = (before: unknown, after: unknown): Delta | undefined => {
   if (hasOtherLength || !hasFields(before) || !hasFields(after)) {
     return before !== undefined && share(before, after) === before ? undefined : { v: after };
   }
-  const set: [string, unknown][] = [];
-  const changed: [string, Delta][] = [];
+  return fieldsDelta(before, after);
+};
+
+/** Compares two objects, or two lists of the same length, field by field. */
+const fieldsDelta = (before: Fields, after: Fields): Delta | undefined => {
+  const setFields: [string, unknown][] = [];
+  const changedFields: [string, Delta][] = [];
   for (const [name, value] of Object.entries(after)) {
-    const old = Object.hasOwn(before, name) ? before[name] : undefined;
-    if (value === undefined || Object.is(old, value)) continue;
-    const delta = deltaOf(old, value);
+    const oldValue = Object.hasOwn(before, name) ? before[name] : undefined;
+    if (value === undefined || Object.is(oldValue, value)) continue;
+    const delta = deltaOf(oldValue, value);
     if (delta === undefined) continue;
-    if ('v' in delta) set.push([name, delta.v]);
-    else changed.push([name, delta]);
+    if ('v' in delta) setFields.push([name, delta.v]);
+    else changedFields.push([name, delta]);
   }
-  const deleted = Object.keys(before).filter(
+  const deletedNames = Object.keys(before).filter(
     (name) => before[name] !== undefined && (!Object.hasOwn(after, name) || after[name] === undefined),
   );
-  if (set.length + changed.length + deleted.length === 0) return undefined;
+  if (setFields.length + changedFields.length + deletedNames.length === 0) return undefined;
   return {
-    ...(set.length > 0 && { s: set }),
-    ...(deleted.length > 0 && { d: deleted }),
-    ...(changed.length > 0 && { c: changed }),
+    ...(setFields.length > 0 && { s: setFields }),
+    ...(deletedNames.length > 0 && { d: deletedNames }),
+    ...(changedFields.length > 0 && { c: changedFields }),
   };
 };
 
@@ -80,8 +87,8 @@ export const applyDelta = (before: unknown, delta: unknown): unknown => {
   };
   for (const [name, value] of pairsIn(delta.s)) set(name, value);
   for (const name of !isList && Array.isArray(delta.d) ? delta.d : []) delete fields[String(name)];
-  for (const [name, inner] of pairsIn(delta.c)) {
-    set(name, applyDelta(Object.hasOwn(before, name) ? before[name] : undefined, inner));
+  for (const [name, innerDelta] of pairsIn(delta.c)) {
+    set(name, applyDelta(Object.hasOwn(before, name) ? before[name] : undefined, innerDelta));
   }
   return fields;
 };

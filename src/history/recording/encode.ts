@@ -1,5 +1,6 @@
 /**
- * Encodes a console's observations as lines of JSON. Most results in a healthy cluster repeat the previous one, and are
+ * Encodes a console's observations as lines of JSON. A file has a header, the initial state, and then one line for each
+ * moment, which is one evaluation of the cluster. Most results in a healthy cluster repeat the previous one, and are
  * stored as just two numbers. Pure.
  */
 
@@ -53,31 +54,31 @@ const INSTANCE_FIELDS = [
 type InstanceMemory = Pick<InstanceState, (typeof INSTANCE_FIELDS)[number]>;
 
 /** Returns `before` if nothing has changed, which `deltaOf` then skips. */
-const ofInstance = (state: InstanceState, before: InstanceMemory | undefined): InstanceMemory =>
+const instanceMemory = (state: InstanceState, before: InstanceMemory | undefined): InstanceMemory =>
   before && INSTANCE_FIELDS.every((name) => before[name] === state[name])
     ? before
     : pick(state, ...INSTANCE_FIELDS);
 
-const ofService = (state: ServiceState) => ({
+const serviceMemory = (state: ServiceState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
   ...pick(state, 'primaries', 'lastRuns', 'placed', 'lacks', 'blockedBy', 'recovers'),
 });
 
-const ofNode = (state: NodeState) => ({
+const nodeMemory = (state: NodeState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'reachable', 'power', 'wokeMs', 'refusingSinceMs'),
   steps: state.steps.map((step) => pick(step, 'name', 'unit', 'state', 'sinceMs')),
 });
 
-/** Picks the fields of a judgement that the next judgement reads. */
+/** Picks the fields of an evaluation that the next evaluation reads. */
 const memoryOf = (
   { instances, services, nodes }: ClusterHealth,
   series: Cluster['series'],
   before: readonly InstanceMemory[] = [],
 ) =>
   ({
-    instances: [...instances.values()].map((state, at) => ofInstance(state, before[at])),
-    services: [...services.values()].map(ofService),
-    nodes: [...nodes.values()].map(ofNode),
+    instances: [...instances.values()].map((state, index) => instanceMemory(state, before[index])),
+    services: [...services.values()].map(serviceMemory),
+    nodes: [...nodes.values()].map(nodeMemory),
     series,
   }) satisfies Record<keyof Memory, unknown>;
 
@@ -87,48 +88,48 @@ const ROLLOUTS_KEPT = 5;
 /** Only this many results are kept for a check that has always passed in time. Other checks keep their history. */
 const PASSES_KEPT = 4;
 
-const json = (value: unknown): string =>
+const toJson = (value: unknown): string =>
   JSON.stringify(value, (_, inner: unknown) => (inner instanceof Map ? [...inner] : inner));
 
-const checkOf = ({ target, history, ...facts }: CheckFacts) => {
+const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
   const indexes: Partial<Record<(typeof RESULTS)[number], number>> = {};
   for (const name of RESULTS) {
     const result = facts[name];
     if (result === undefined) continue;
-    const index = results.indexOf(result);
-    indexes[name] = index === -1 ? results.push(result) - 1 : index;
+    if (!results.includes(result)) results.push(result);
+    indexes[name] = results.indexOf(result);
   }
   const { failuresInRow, passesInRow } = facts;
   const limitMs = Math.min(SLOWER_CHECK.leastMs, target.spec.slowMs ?? DEFAULT_SLOW_MS);
-  const isGood = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
+  const hasAlwaysPassed = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
   return {
     results,
     ...indexes,
     failuresInRow,
     passesInRow,
-    history: isGood ? history.slice(-PASSES_KEPT) : history,
+    history: hasAlwaysPassed ? history.slice(-PASSES_KEPT) : history,
   } satisfies Omit<WrittenCheck, 'results' | 'history'> & Record<string, unknown>;
 };
 
 /** Drops ordinary log lines: they are numerous, do not explain failures, and may contain private data. */
-const relevant = (lines: readonly LogLine[]): readonly LogLine[] =>
+const relevantLines = (lines: readonly LogLine[]): readonly LogLine[] =>
   filterRecords(lines, (record) => record.isTrace || mayExplain(record) || isRestartMessage(record));
 
-const pushedOf = (events: PushedEvents) => ({
+const encodePushedEvents = (events: PushedEvents) => ({
   ...events,
   logs: new Map(
     [...events.logs].flatMap(([unit, lines]) => {
-      const kept = relevant(lines);
-      return kept.length === 0 ? [] : [[unit, kept]];
+      const keptLines = relevantLines(lines);
+      return keptLines.length === 0 ? [] : [[unit, keptLines]];
     }),
   ),
 });
 
-const factsOf = (facts: ClusterFacts) => ({
+const encodeFacts = (facts: ClusterFacts) => ({
   ...facts,
-  checks: [...facts.checks.values()].map(checkOf),
-  pushed: new Map([...facts.pushed].map(([node, events]) => [node, pushedOf(events)])),
+  checks: [...facts.checks.values()].map(encodeCheck),
+  pushed: new Map([...facts.pushed].map(([node, events]) => [node, encodePushedEvents(events)])),
 });
 
 /**
@@ -138,15 +139,18 @@ const factsOf = (facts: ClusterFacts) => ({
 const LATENCY_FACTOR = 2;
 const LATENCY_MS = 20;
 
-const isLikeLatency = (before: ProbeResult, result: ProbeResult, { spec }: CheckTarget): boolean => {
-  const [old, now] = [before.phases.totalMs, result.phases.totalMs];
+const hasSimilarLatency = (before: ProbeResult, result: ProbeResult, { spec }: CheckTarget): boolean => {
+  const [previousMs, currentMs] = [before.phases.totalMs, result.phases.totalMs];
   const limitMs = spec.slowMs ?? DEFAULT_SLOW_MS;
-  if (old > limitMs || now > limitMs) return false;
-  return Math.abs(old - now) < LATENCY_MS || Math.max(old, now) < LATENCY_FACTOR * Math.min(old, now);
+  if (previousMs > limitMs || currentMs > limitMs) return false;
+  return (
+    Math.abs(previousMs - currentMs) < LATENCY_MS ||
+    Math.max(previousMs, currentMs) < LATENCY_FACTOR * Math.min(previousMs, currentMs)
+  );
 };
 
-/** The results are equal, apart from their time, their latency and their answer. */
-const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
+/** The results are equal, apart from their time, their latency and their response. */
+const hasSameOutcome = (before: ProbeResult, result: ProbeResult): boolean =>
   (before.ok &&
     result.ok &&
     before.certificate === result.certificate &&
@@ -155,9 +159,9 @@ const isAlike = (before: ProbeResult, result: ProbeResult): boolean =>
   deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, answer: before.answer }) ===
     undefined;
 
-/** True if the result repeats the previous one. The answer's text may differ if it parses to the same values. */
+/** True if the result repeats the previous one. The response's text may differ if it parses to the same values. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
-  if (!isAlike(before, result) || !isLikeLatency(before, result, target)) return false;
+  if (!hasSameOutcome(before, result) || !hasSimilarLatency(before, result, target)) return false;
   if (share(before.answer, result.answer) === before.answer) return true;
   if (!result.ok || !before.ok || !isDeepStrictEqual(serversOf(before.answer), serversOf(result.answer)))
     return false;
@@ -166,15 +170,15 @@ const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget)
 };
 
 /** Returns the drift of the node's clock in µs if the snapshot repeats the previous one, and otherwise undefined. */
-const repeatedUnits = (before: NodeUnits, snapshot: NodeUnits): number | undefined => {
+const driftIfRepeated = (before: NodeUnits, snapshot: NodeUnits): number | undefined => {
   const { atMs, monotonicMs } = snapshot;
   if (before.monotonicMs === undefined || monotonicMs === undefined) return undefined;
-  const known = { atMs: before.atMs, monotonicMs: before.monotonicMs };
-  const aheadUs = Math.round((monotonicMs - expectedMonotonicMs(known, atMs, 0)) * 1000);
-  if (expectedMonotonicMs(known, atMs, aheadUs) !== monotonicMs) return undefined;
+  const previousTimes = { atMs: before.atMs, monotonicMs: before.monotonicMs };
+  const driftUs = Math.round((monotonicMs - expectedMonotonicMs(previousTimes, atMs, 0)) * 1000);
+  if (expectedMonotonicMs(previousTimes, atMs, driftUs) !== monotonicMs) return undefined;
   // Equal units are found faster as a whole than field by field.
   const units = share(before.units, snapshot.units);
-  return deltaOf(before, { ...snapshot, ...known, units }) === undefined ? aheadUs : undefined;
+  return deltaOf(before, { ...snapshot, ...previousTimes, units }) === undefined ? driftUs : undefined;
 };
 
 const withoutOutput = ({ wordsToKeep, ...action }: Action): Action => ({
@@ -183,26 +187,129 @@ const withoutOutput = ({ wordsToKeep, ...action }: Action): Action => ({
 });
 
 /** True if the action has changed in more than the seconds in its text. */
-const isNews = (action: Action, written: Action | undefined): boolean =>
-  written === undefined ||
-  (action !== written &&
+const hasActionChanged = (action: Action, stored: Action | undefined): boolean =>
+  stored === undefined ||
+  (action !== stored &&
     (action.stage === undefined ||
-      action.stage !== written.stage ||
-      action.phase !== written.phase ||
-      action.outcome !== written.outcome));
+      action.stage !== stored.stage ||
+      action.phase !== stored.phase ||
+      action.outcome !== stored.outcome));
 
 /** True if a rollout of several steps has changed in more than its actions, which are written separately. */
-const hasProgressed = (rollout: Rollout, written: Rollout | undefined): boolean =>
-  rollout !== written &&
+const hasProgressed = (rollout: Rollout, stored: Rollout | undefined): boolean =>
+  rollout !== stored &&
   !singlePlanOf(rollout.plan) &&
-  !isDeepStrictEqual(writtenRollout(rollout, true), written && writtenRollout(written, true));
+  !isDeepStrictEqual(writtenRollout(rollout, true), stored && writtenRollout(stored, true));
 
 /** True if the clock was set back: the order of all observations then matters. */
 const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Observation[]): boolean =>
-  observations.some((one) => {
-    if (one.kind === 'probe') return one.result.atMs < (checks.get(one.check)?.last?.atMs ?? 0);
-    return one.kind === 'units' && one.snapshot.atMs < (units.get(one.node)?.atMs ?? 0);
+  observations.some((observation) => {
+    if (observation.kind === 'probe')
+      return observation.result.atMs < (checks.get(observation.check)?.last?.atMs ?? 0);
+    return (
+      observation.kind === 'units' && observation.snapshot.atMs < (units.get(observation.node)?.atMs ?? 0)
+    );
   });
+
+/** The observations of one moment, in the form in which they are stored. */
+type EncodedMoment = {
+  readonly atMs: number;
+  /** Two numbers for each result: the index of its check, and its age in ms. */
+  readonly repeatedResults: number[];
+  /** Three numbers for each snapshot: the index of its node, its age in ms, and the node's clock drift in µs. */
+  readonly repeatedSnapshots: number[];
+  /** All other observations, either in full or as a pair of a subject and a delta. */
+  readonly entries: unknown[];
+  /** The subjects in `entries`. Repeats are decoded first, so a later observation of these cannot be stored as one. */
+  readonly changedSubjects: Set<string>;
+};
+
+type ObservationOf<Kind extends Observation['kind']> = Extract<Observation, { readonly kind: Kind }>;
+
+/** Adds an observation of a kind that is never stored as a delta. */
+const addInFull = (moment: EncodedMoment, observation: Observation): void => {
+  // A pushed unit may be older or newer than a snapshot in the same moment.
+  if (observation.kind === 'unit') moment.changedSubjects.add(`units ${observation.node}`);
+  if (observation.kind !== 'log') {
+    moment.entries.push(observation);
+    return;
+  }
+  const lines = relevantLines(observation.lines);
+  if (lines.length > 0) moment.entries.push({ ...observation, lines });
+};
+
+/**
+ * Returns a function that encodes the observations of each moment, relative to this initial state and earlier moments.
+ */
+const createObservationEncoder = ({ facts, inventory }: Recorded) => {
+  /** For each check: its index, its last result that was not a repeat, and the number of that moment. */
+  const checks = new Map(
+    [...facts.checks.values()].map(({ target, last }, index) => [
+      target.id,
+      { index, target, last, changedInMoment: 0 },
+    ]),
+  );
+  const nodeIndexes = new Map(inventory.nodes.map(({ name }, index) => [name, index]));
+  const lastBySubject = knownSubjects({
+    checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
+    units: facts.units,
+  });
+  let momentNumber = 0;
+
+  const tryRepeatResult = (moment: EncodedMoment, observation: ObservationOf<'probe'>): boolean => {
+    const check = checks.get(observation.check);
+    if (check?.last === undefined || check.changedInMoment === momentNumber) return false;
+    if (!isRepeat(check.last, observation.result, check.target)) return false;
+    moment.repeatedResults.push(check.index, moment.atMs - observation.result.atMs);
+    return true;
+  };
+
+  const tryRepeatSnapshot = (moment: EncodedMoment, { node, snapshot }: ObservationOf<'units'>): boolean => {
+    const subject = `units ${node}`;
+    const previous = lastBySubject.get(subject) as ObservationOf<'units'> | undefined;
+    if (previous === undefined || moment.changedSubjects.has(subject)) return false;
+    const index = nodeIndexes.get(node);
+    const driftUs = driftIfRepeated(previous.snapshot, snapshot);
+    if (index === undefined || driftUs === undefined) return false;
+    moment.repeatedSnapshots.push(index, moment.atMs - snapshot.atMs, driftUs);
+    return true;
+  };
+
+  /** Adds the observation as a repeat of the previous one. Returns false if that is not possible. */
+  const tryRepeat = (moment: EncodedMoment, observation: Observation): boolean => {
+    if (observation.kind === 'probe') return tryRepeatResult(moment, observation);
+    return observation.kind === 'units' && tryRepeatSnapshot(moment, observation);
+  };
+
+  const addDelta = (moment: EncodedMoment, subject: string, observation: Observation): void => {
+    moment.changedSubjects.add(subject);
+    moment.entries.push([subject, deltaOf(lastBySubject.get(subject), observation) ?? {}]);
+    lastBySubject.set(subject, observation);
+    if (observation.kind !== 'probe') return;
+    const check = checks.get(observation.check);
+    if (check === undefined) return;
+    check.last = observation.result;
+    check.changedInMoment = momentNumber;
+  };
+
+  return (observations: readonly Observation[], atMs: number, mustKeepOrder: boolean): EncodedMoment => {
+    const moment: EncodedMoment = {
+      atMs,
+      repeatedResults: [],
+      repeatedSnapshots: [],
+      entries: [],
+      changedSubjects: new Set(),
+    };
+    momentNumber += 1;
+    for (const observation of observations) {
+      if (!mustKeepOrder && tryRepeat(moment, observation)) continue;
+      const subject = subjectOf(observation);
+      if (subject === undefined) addInFull(moment, observation);
+      else addDelta(moment, subject, observation);
+    }
+    return moment;
+  };
+};
 
 export type Encoder = ReturnType<typeof beginFile>['encoder'];
 
@@ -211,108 +318,64 @@ export const beginFile = (state: Recorded) => {
   const { topology, inventory, options, facts, cluster, events, nowMs, timeZone } = state;
   const actions = actionsOf(state.rollouts);
   const rollouts = state.rollouts.filter(({ plan }) => !singlePlanOf(plan)).slice(0, ROLLOUTS_KEPT);
-  /** For each check: its index, the result that was last written in full, and the number of that moment. */
-  const checks = new Map(
-    [...facts.checks.values()].map(({ target, last }, index) => [
-      target.id,
-      { index, target, last, writtenIn: 0 },
-    ]),
-  );
-  let moment = 0;
-  const nodes = new Map(inventory.nodes.map(({ name }, index) => [name, index]));
-  const known = knownSubjects({
-    checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
-    units: facts.units,
-  });
-  const written = new Map(actions.map((action) => [action.id, action]));
-  const writtenRollouts = new Map(rollouts.map((one) => [one.id, one]));
+  const encodeObservations = createObservationEncoder(state);
+  const storedActions = new Map(actions.map((action) => [action.id, action]));
+  const storedRollouts = new Map(rollouts.map((rollout) => [rollout.id, rollout]));
   let memory = memoryOf(assessmentOf(cluster), cluster.series);
   let { lag } = options;
 
-  const pack = (observations: readonly Observation[], atMs: number, isInOrder: boolean) => {
-    const results: number[] = [];
-    const snapshots: number[] = [];
-    const others: unknown[] = [];
-    /** The subjects that this moment has already written in full. Their order must be kept. */
-    const touched = new Set<string>();
-    moment += 1;
-    for (const observation of observations) {
-      const check = observation.kind === 'probe' ? checks.get(observation.check) : undefined;
-      if (observation.kind === 'probe' && check?.last !== undefined && !isInOrder) {
-        if (check.writtenIn !== moment && isRepeat(check.last, observation.result, check.target)) {
-          results.push(check.index, atMs - observation.result.atMs);
-          continue;
-        }
-      }
-      const subject = subjectOf(observation);
-      if (subject === undefined) {
-        // A pushed unit may be older or newer than a snapshot in the same moment.
-        if (observation.kind === 'unit') touched.add(`units ${observation.node}`);
-        const kept =
-          observation.kind === 'log' ? { ...observation, lines: relevant(observation.lines) } : observation;
-        if (kept.kind !== 'log' || kept.lines.length > 0) others.push(kept);
-        continue;
-      }
-      const before = known.get(subject);
-      if (observation.kind === 'units' && !isInOrder && !touched.has(subject) && before !== undefined) {
-        const index = nodes.get(observation.node);
-        const { snapshot: old } = before as typeof observation;
-        const aheadUs = repeatedUnits(old, observation.snapshot);
-        if (index !== undefined && aheadUs !== undefined) {
-          snapshots.push(index, atMs - observation.snapshot.atMs, aheadUs);
-          continue;
-        }
-      }
-      touched.add(subject);
-      others.push([subject, deltaOf(before, observation) ?? {}]);
-      known.set(subject, observation);
-      if (check !== undefined && observation.kind === 'probe') {
-        Object.assign(check, { last: observation.result, writtenIn: moment });
-      }
-    }
-    return { results, snapshots, others };
-  };
-
   const header = { format: FORMAT, version: VERSION, topology, inventory, options };
-  const start = {
+  const initialState = {
     atMs: nowMs,
-    facts: factsOf(facts),
+    facts: encodeFacts(facts),
     memory,
     events: events.slice(0, EVENTS_KEPT),
     actions: actions
-      .filter(({ part }, index) => index < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
+      .filter(({ part }, index) => index < ACTIONS_KEPT || storedRollouts.has(part?.rollout ?? ''))
       .map(withoutOutput),
-    rollouts: rollouts.map((one) => writtenRollout(one, false)),
+    rollouts: rollouts.map((rollout) => writtenRollout(rollout, false)),
   };
   return {
-    lines: `${json({ ...header, ...writtenZone(timeZone, nowMs) })}\n${json(start)}\n`,
+    lines: `${toJson({ ...header, ...writtenZone(timeZone, nowMs) })}\n${toJson(initialState)}\n`,
     encoder: {
       /** Returns the line for one moment. `before` is the state to which these observations were added. */
       moment: (observations: readonly Observation[], before: Recorded, after: Recorded): string => {
         const lastSeq = before.events[0]?.seq ?? 0;
-        const fresh = after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
-        const news = actionsOf(after.rollouts).filter((action) => isNews(action, written.get(action.id)));
-        for (const action of news) written.set(action.id, action);
-        const rollouts = after.rollouts.filter((one) => hasProgressed(one, writtenRollouts.get(one.id)));
-        const progress = rollouts.map((one) => writtenRollout(one, writtenRollouts.has(one.id)));
-        for (const one of rollouts) writtenRollouts.set(one.id, one);
-        const hasLag = after.options.lag !== lag;
+        const newEvents =
+          after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
+        const changedActions = actionsOf(after.rollouts).filter((action) =>
+          hasActionChanged(action, storedActions.get(action.id)),
+        );
+        for (const action of changedActions) storedActions.set(action.id, action);
+        const changedRollouts = after.rollouts.filter((rollout) =>
+          hasProgressed(rollout, storedRollouts.get(rollout.id)),
+        );
+        const progress = changedRollouts.map((rollout) =>
+          writtenRollout(rollout, storedRollouts.has(rollout.id)),
+        );
+        for (const rollout of changedRollouts) storedRollouts.set(rollout.id, rollout);
+        const hasLagChanged = after.options.lag !== lag;
         lag = after.options.lag;
         const previousMemory = memory;
         memory = memoryOf(assessmentOf(after.cluster), after.cluster.series, memory.instances);
         const memoryDelta = deltaOf(previousMemory, memory);
-        const isInOrder = wasSetBack(before.facts, observations);
-        const { results, snapshots, others } = pack(observations, after.nowMs, isInOrder);
-        const line = json({
+        const mustKeepOrder = wasSetBack(before.facts, observations);
+        const { repeatedResults, repeatedSnapshots, entries } = encodeObservations(
+          observations,
+          after.nowMs,
+          mustKeepOrder,
+        );
+        // The keys are single letters to save space. `decode.ts` has their schema.
+        const line = toJson({
           // The reader finds the time without parsing the line, so it comes first.
           t: after.nowMs,
-          ...(results.length > 0 && { r: results }),
-          ...(snapshots.length > 0 && { u: snapshots }),
-          ...(others.length > 0 && { o: others }),
+          ...(repeatedResults.length > 0 && { r: repeatedResults }),
+          ...(repeatedSnapshots.length > 0 && { u: repeatedSnapshots }),
+          ...(entries.length > 0 && { o: entries }),
           ...(memoryDelta && { m: memoryDelta }),
-          ...(hasLag && { l: lag ?? null }),
-          ...(fresh.length > 0 && { e: fresh }),
-          ...(news.length > 0 && { j: news.map(withoutOutput) }),
+          ...(hasLagChanged && { l: lag ?? null }),
+          ...(newEvents.length > 0 && { e: newEvents }),
+          ...(changedActions.length > 0 && { j: changedActions.map(withoutOutput) }),
           ...(progress.length > 0 && { p: progress.toReversed() }),
         });
         return `${line}\n`;

@@ -1,4 +1,7 @@
-/** Defines the recorded state of one moment, and the helpers that the encoder and the decoder share. */
+/**
+ * Defines the recorded state of one moment, which is one evaluation of the cluster, and the helpers that the encoder
+ * and the decoder of recordings share.
+ */
 
 import type { Action } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
@@ -20,7 +23,7 @@ export type Recorded = ObservedCluster & {
   readonly timeZone: TimeZone;
 };
 
-/** A moment of a recording, judged again. */
+/** A moment of a recording, evaluated again. */
 export type Moment = Recorded & {
   /** The observations since the moment before. */
   readonly observations: readonly Observation[];
@@ -28,7 +31,14 @@ export type Moment = Recorded & {
   readonly changes: readonly ClusterEvent[];
 };
 
-const IN_FULL: readonly Observation['kind'][] = ['link', 'conditions', 'unit', 'job-end', 'log', 'feed'];
+const KINDS_STORED_IN_FULL: readonly Observation['kind'][] = [
+  'link',
+  'conditions',
+  'unit',
+  'job-end',
+  'log',
+  'feed',
+];
 
 /**
  * Returns the subject of an observation: the next one about it is written as a delta. Undefined for observations that are
@@ -36,7 +46,9 @@ const IN_FULL: readonly Observation['kind'][] = ['link', 'conditions', 'unit', '
  */
 export const subjectOf = (observation: Observation): string | undefined => {
   if (observation.kind === 'probe') return `probe ${observation.check}`;
-  return IN_FULL.includes(observation.kind) ? undefined : `${observation.kind} ${observation.node}`;
+  return KINDS_STORED_IN_FULL.includes(observation.kind)
+    ? undefined
+    : `${observation.kind} ${observation.node}`;
 };
 
 /** Returns the newest observation of each subject in the facts. The first deltas of a file refer to these. */
@@ -44,12 +56,13 @@ export const knownSubjects = (facts: {
   readonly checks: Iterable<{ readonly id: string; readonly last?: unknown }>;
   readonly units: Iterable<readonly [string, unknown]>;
 }): Map<string, unknown> => {
-  const known = new Map<string, unknown>();
+  const lastBySubject = new Map<string, unknown>();
   for (const { id, last } of facts.checks) {
-    if (last !== undefined) known.set(`probe ${id}`, { kind: 'probe', check: id, result: last });
+    if (last !== undefined) lastBySubject.set(`probe ${id}`, { kind: 'probe', check: id, result: last });
   }
-  for (const [node, snapshot] of facts.units) known.set(`units ${node}`, { kind: 'units', node, snapshot });
-  return known;
+  for (const [node, snapshot] of facts.units)
+    lastBySubject.set(`units ${node}`, { kind: 'units', node, snapshot });
+  return lastBySubject;
 };
 
 /** The fields of `CheckFacts` that hold a result. Often they all hold the same one, which is stored only once. */
@@ -59,18 +72,18 @@ export const RESULTS = ['last', 'lastOk', 'lastAnswer', 'firstFailure', 'lastFai
 export const expectedMonotonicMs = (
   before: { readonly atMs: number; readonly monotonicMs: number },
   atMs: number,
-  aheadUs: number,
-): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + aheadUs) / 1000;
+  driftUs: number,
+): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + driftUs) / 1000;
 
-/** Converts a rollout to its stored form. With `isKnown`, the plan is omitted because it was written before. */
-export const writtenRollout = (rollout: Rollout, isKnown: boolean): WrittenRollout => {
-  const { plan, steps, ...rest } = rollout;
-  const places = new Map(plan.steps.map((step, place) => [targetName(step.plan.target), place]));
+/** Converts a rollout to its stored form. With `isPlanStored`, the plan is omitted because it was written before. */
+export const writtenRollout = (rollout: Rollout, isPlanStored: boolean): WrittenRollout => {
+  const { plan, steps, ...fields } = rollout;
+  const stepIndexes = new Map(plan.steps.map((step, index) => [targetName(step.plan.target), index]));
   return {
-    ...rest,
-    ...(!isKnown && { plan: plan as WrittenRollout['plan'] }),
+    ...fields,
+    ...(!isPlanStored && { plan: plan as WrittenRollout['plan'] }),
     steps: steps.map((step) => ({
-      place: places.get(targetName(step.plan.target)) ?? -1,
+      place: stepIndexes.get(targetName(step.plan.target)) ?? -1,
       role: step.role,
       state: step.state,
     })),
@@ -79,19 +92,19 @@ export const writtenRollout = (rollout: Rollout, isKnown: boolean): WrittenRollo
 
 /** Applies recorded rollouts and actions to the known rollouts. The result is newest first. */
 export const withWritten = (
-  known: readonly Rollout[],
-  written: readonly WrittenRollout[],
+  previousRollouts: readonly Rollout[],
+  storedRollouts: readonly WrittenRollout[],
   actions: readonly Action[],
 ): readonly Rollout[] => {
-  let rollouts = known;
-  for (const { plan: newPlan, steps: writtenSteps, ...rest } of written) {
-    const plan = newPlan ?? rollouts.find(({ id }) => id === rest.id)?.plan;
+  let rollouts = previousRollouts;
+  for (const { plan: newPlan, steps: storedSteps, ...fields } of storedRollouts) {
+    const plan = newPlan ?? rollouts.find(({ id }) => id === fields.id)?.plan;
     if (plan === undefined) continue;
-    const steps = writtenSteps.flatMap(({ place, ...progress }) => {
+    const steps = storedSteps.flatMap(({ place, ...progress }) => {
       const step = plan.steps[place];
       return step === undefined ? [] : { ...step, ...progress };
     });
-    rollouts = withRollout(rollouts, { ...rest, plan, steps });
+    rollouts = withRollout(rollouts, { ...fields, plan, steps });
   }
   return actions.reduce(withAction, rollouts);
 };

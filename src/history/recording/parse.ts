@@ -9,21 +9,24 @@ import { applyDelta } from './delta.ts';
 /** The error for a file that cannot be read, or not to its end. The message is one sentence. */
 export class Unreadable extends Error {}
 
-const TEXT_CHARS = 100_000;
-const PLAIN = /^[\x20-\x7e]*$/u;
+const MAX_TEXT_CHARS = 100_000;
+const PRINTABLE_ASCII = /^[\x20-\x7e]*$/u;
 /** The fields whose text may have several lines. */
-const BLOCKS = ['body', 'excerpt'];
+const MULTILINE_FIELDS = ['body', 'excerpt'];
 
+/** Removes control characters from all texts and keys in a JSON value. `name` is the field that holds the value. */
 export const cleaned = (value: unknown, name = ''): unknown => {
   if (typeof value === 'string') {
-    if (PLAIN.test(value)) return value;
-    return BLOCKS.includes(name) ? sanitiseBlock(value, TEXT_CHARS) : sanitiseLine(value, TEXT_CHARS);
+    if (PRINTABLE_ASCII.test(value)) return value;
+    return MULTILINE_FIELDS.includes(name)
+      ? sanitiseBlock(value, MAX_TEXT_CHARS)
+      : sanitiseLine(value, MAX_TEXT_CHARS);
   }
-  if (Array.isArray(value)) return value.map((one) => cleaned(one, name));
+  if (Array.isArray(value)) return value.map((item) => cleaned(item, name));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => [
-      PLAIN.test(key) ? key : sanitiseLine(key),
+      PRINTABLE_ASCII.test(key) ? key : sanitiseLine(key),
       cleaned(inner, key),
     ]),
   );
@@ -44,7 +47,7 @@ export const checked = <T>(schema: z.ZodType<T>, value: unknown): T => {
 
 /** Applies a recorded delta to a value. Throws `Unreadable` if the delta is malformed. */
 export const changed = (before: unknown, delta: unknown): unknown => {
-  const read = tryRead(() => applyDelta(before, delta));
-  if (!read.ok) throw new Unreadable(read.why);
-  return read.value;
+  const result = tryRead(() => applyDelta(before, delta));
+  if (!result.ok) throw new Unreadable(result.why);
+  return result.value;
 };

@@ -1,4 +1,4 @@
-/** Replays a recording by judging its moments again. Pure. */
+/** Replays a recording by evaluating its moments again. Pure. */
 
 import { judge } from '../../diagnose/judge.ts';
 import { observe } from '../../facts/fold-facts.ts';
@@ -10,29 +10,32 @@ const EVENTS_KEPT = 1000;
 
 const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
   if (lag === undefined) return options;
-  const { lag: _, ...rest } = options;
-  return lag === null ? rest : { ...rest, lag };
+  const { lag: _, ...otherOptions } = options;
+  return lag === null ? otherOptions : { ...otherOptions, lag };
 };
 
-/** Adds the contents of these moments to the state, without judging it. */
+/** Adds the contents of these moments to the state, without evaluating it. */
 const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
-  const changes = moments.toReversed().flatMap((one) => one.changes);
+  const changes = moments.toReversed().flatMap((moment) => moment.changes);
   return {
     ...state,
     nowMs: moments.at(-1)?.atMs ?? state.nowMs,
     facts: observe(
       state.facts,
-      moments.flatMap((one) => one.observations),
+      moments.flatMap((moment) => moment.observations),
     ),
     options: moments.reduce((options, { lag }) => withLag(options, lag), state.options),
     events: changes.length === 0 ? state.events : [...changes, ...state.events].slice(0, EVENTS_KEPT),
-    rollouts: moments.reduce((known, one) => withWritten(known, one.rollouts, one.actions), state.rollouts),
+    rollouts: moments.reduce(
+      (rollouts, moment) => withWritten(rollouts, moment.rollouts, moment.actions),
+      state.rollouts,
+    ),
   };
 };
 
 /**
- * Yields the moments of one file from `fromMs` on, oldest first. Earlier moments are not judged, because the file
- * stores what each judgement passes to the next. Throws `Unreadable` at the first bad line; the moments before it are
+ * Yields the moments of one file from `fromMs` on, oldest first. Earlier moments are not evaluated, because the file
+ * stores what each evaluation passes to the next. Throws `Unreadable` at the first bad line; the moments before it are
  * valid.
  */
 export function* momentsOf(
@@ -40,19 +43,19 @@ export function* momentsOf(
   fromMs: number = Number.NEGATIVE_INFINITY,
 ): Generator<Moment> {
   const { start, read, remembered } = openFile(lines);
-  const moments = lines.slice(2);
-  const first = moments.findIndex((line) => !(timeIn(line) < fromMs));
-  if (first === -1) return;
+  const momentLines = lines.slice(2);
+  const firstIndex = momentLines.findIndex((line) => !(timeIn(line) < fromMs));
+  if (firstIndex === -1) return;
   let state = start;
-  if (first > 0) {
-    state = advance(state, moments.slice(0, first).map(read));
+  if (firstIndex > 0) {
+    state = advance(state, momentLines.slice(0, firstIndex).map(read));
     state = { ...state, cluster: remembered() };
   }
-  for (const line of moments.slice(first)) {
-    const written = read(line);
-    state = advance(state, [written]);
+  for (const line of momentLines.slice(firstIndex)) {
+    const moment = read(line);
+    state = advance(state, [moment]);
     state = { ...state, cluster: judge({ ...state, previous: state.cluster }) };
-    if (written.atMs < fromMs) continue;
-    yield { ...state, observations: written.observations, changes: written.changes };
+    if (moment.atMs < fromMs) continue;
+    yield { ...state, observations: moment.observations, changes: moment.changes };
   }
 }

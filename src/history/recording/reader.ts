@@ -23,24 +23,24 @@ export type Recording = {
   readonly problems: readonly string[];
   /** Whether a console was recording at this time. */
   readonly covers: (atMs: number) => boolean;
-  /** Yields the moments in the range, oldest first, each judged again. */
+  /** Yields the moments in the range, oldest first, each evaluated again. */
   readonly moments: (range?: Range) => AsyncGenerator<Moment, void>;
   /** Returns the last moment that is not later than this time; undefined before the first one. */
   readonly at: (atMs: number) => Promise<Moment | undefined>;
   /** The changes until this time, newest first. */
   readonly changesBack: (atMs: number) => AsyncGenerator<ClusterEvent>;
-  /** Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is judged. */
+  /** Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is evaluated. */
   readonly changes: (range?: Range) => AsyncGenerator<ClusterEvent>;
 };
 
-const EXAMPLE = fileName({ startMs: Date.UTC(2026, 11, 24, 3), writer: '4711-k2f', number: 1 });
+const EXAMPLE_NAME = fileName({ startMs: Date.UTC(2026, 11, 24, 3), writer: '4711-k2f', number: 1 });
 
 /** Explains why no recording was found. A file's name holds its start time, so a renamed file cannot be read. */
-const missing = (paths: readonly string[]): string => {
-  const renamed = paths.find((path) => path.endsWith('.gz'));
-  return renamed === undefined
+const notFoundText = (paths: readonly string[]): string => {
+  const renamedPath = paths.find((path) => path.endsWith('.gz'));
+  return renamedPath === undefined
     ? 'there is no recording'
-    : `${basename(renamed)} is not the name of a recording: give the file back its own, such as ${EXAMPLE}`;
+    : `${basename(renamedPath)} is not the name of a recording: give the file back its own, such as ${EXAMPLE_NAME}`;
 };
 
 export type OpenOptions = {
@@ -59,39 +59,39 @@ export const openRecording = async (
   { known = new Map(), nowMs = Number.POSITIVE_INFINITY }: OpenOptions = {},
 ): Promise<Recording> => {
   const problems: string[] = [];
-  const note = (path: string, reason: string): void => {
+  const reportProblem = (path: string, reason: string): void => {
     const text = `${basename(path)}: ${reason}`;
     if (!problems.includes(text)) problems.push(text);
   };
   const files = (await Promise.all(paths.map(filesIn))).flat();
-  const past = recordedFiles(files).flatMap(({ path, startMs }) => (startMs > nowMs ? [] : path));
-  const writers = await writersOf(past.length > 0 ? past : files, known, note);
-  if (past.length > 0 && past.length < recordedFiles(files).length) {
+  const pastFiles = recordedFiles(files).flatMap(({ path, startMs }) => (startMs > nowMs ? [] : path));
+  const writers = await writersOf(pastFiles.length > 0 ? pastFiles : files, known, reportProblem);
+  if (pastFiles.length > 0 && pastFiles.length < recordedFiles(files).length) {
     problems.push('some files begin later than now: the clock of this host was wrong, or is');
   }
-  const [newest] = writers.toSorted((one, other) => other.endMs - one.endMs);
-  if (newest === undefined) throw new Unreadable(problems[0] ?? missing(paths));
-  const { cluster, owner } = newest;
+  const [newestWriter] = writers.toSorted((one, other) => other.endMs - one.endMs);
+  if (newestWriter === undefined) throw new Unreadable(problems[0] ?? notFoundText(paths));
+  const { cluster, owner } = newestWriter;
   const other = writers.find((writer) => writer.owner !== owner)?.cluster;
   if (other !== undefined) {
     throw new Unreadable(`they belong to several clusters, ${cluster} and ${other}: name the files of one`);
   }
   const spans = spansOf(writers);
 
-  let unpacked: { readonly path: string; readonly read: ReturnType<typeof linesOf> } | undefined;
+  let cachedFile: { readonly path: string; readonly read: ReturnType<typeof linesOf> } | undefined;
   /** Caches the last file, because seeking first finds a time in a file and then reads a moment from the same file. */
-  const read = (path: string): ReturnType<typeof linesOf> => {
-    if (unpacked?.path !== path) unpacked = { path, read: linesOf(path) };
-    return unpacked.read;
+  const readCached = (path: string): ReturnType<typeof linesOf> => {
+    if (cachedFile?.path !== path) cachedFile = { path, read: linesOf(path) };
+    return cachedFile.read;
   };
 
-  /** Yields the readable moments of one span. `from` picks the first moment from the times in the file. */
+  /** Yields the readable moments of one span. `pickStart` picks the first moment from the times in the file. */
   async function* momentsIn(
     { path, afterMs, untilMs }: Span,
-    from: (times: readonly number[]) => number | undefined,
+    pickStart: (times: readonly number[]) => number | undefined,
   ): AsyncGenerator<Moment> {
-    const { lines, problem } = await read(path);
-    const fromMs = from(timesIn(lines));
+    const { lines, problem } = await readCached(path);
+    const fromMs = pickStart(timesIn(lines));
     if (fromMs === undefined) return;
     try {
       for (const moment of momentsOf(lines, Math.max(fromMs, afterMs))) {
@@ -100,23 +100,23 @@ export const openRecording = async (
         if (moment.nowMs > untilMs) break;
         if (moment.nowMs > afterMs) yield moment;
       }
-      if (problem !== undefined) note(path, problem);
+      if (problem !== undefined) reportProblem(path, problem);
     } catch (error) {
-      note(path, reasonOf(error));
+      reportProblem(path, reasonOf(error));
     }
   }
 
   /** Returns the readable changes of one span, oldest first. */
   const changesOf = (lines: readonly string[], { path, afterMs, untilMs }: Span): readonly ClusterEvent[] => {
-    const found: ClusterEvent[] = [];
+    const changes: ClusterEvent[] = [];
     try {
       for (const change of changesIn(lines)) {
-        if (change.atMs > afterMs && change.atMs <= untilMs) found.push(change);
+        if (change.atMs > afterMs && change.atMs <= untilMs) changes.push(change);
       }
     } catch (error) {
-      note(path, reasonOf(error));
+      reportProblem(path, reasonOf(error));
     }
-    return found;
+    return changes;
   };
 
   /** Returns the time of the last change before this file, which its initial state records. */
@@ -124,12 +124,12 @@ export const openRecording = async (
     try {
       return lastChangeBefore(lines);
     } catch (error) {
-      note(path, reasonOf(error));
+      reportProblem(path, reasonOf(error));
       return undefined;
     }
   };
 
-  const within = (fromMs: number, toMs: number): readonly Span[] =>
+  const spansBetween = (fromMs: number, toMs: number): readonly Span[] =>
     spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs);
 
   return {
@@ -139,7 +139,7 @@ export const openRecording = async (
     toMs: Math.max(...writers.map(({ endMs }) => endMs)),
     covers: (atMs) => spans.some(({ afterMs, untilMs }) => atMs > afterMs && atMs <= untilMs),
     moments: async function* ({ fromMs = -Infinity, toMs = Infinity } = {}) {
-      for (const span of within(fromMs, toMs)) {
+      for (const span of spansBetween(fromMs, toMs)) {
         for await (const moment of momentsIn(span, () => fromMs)) {
           if (moment.nowMs > toMs) break;
           if (moment.nowMs >= fromMs) yield moment;
@@ -150,34 +150,34 @@ export const openRecording = async (
       for (const span of spans.toReversed()) {
         if (span.afterMs >= atMs) continue;
         const toMs = Math.min(atMs, span.untilMs);
-        const newest = (times: readonly number[]) => times.findLast((timeMs) => timeMs <= toMs);
-        for await (const moment of momentsIn(span, newest)) return moment;
+        const pickNewest = (times: readonly number[]) => times.findLast((timeMs) => timeMs <= toMs);
+        for await (const moment of momentsIn(span, pickNewest)) return moment;
         // If the file is damaged before that, the moment before the damage is the last one that is known.
-        let last: Moment | undefined;
+        let lastMoment: Moment | undefined;
         for await (const moment of momentsIn(span, () => Number.NEGATIVE_INFINITY)) {
           if (moment.nowMs > toMs) break;
-          last = moment;
+          lastMoment = moment;
         }
-        if (last !== undefined) return last;
+        if (lastMoment !== undefined) return lastMoment;
       }
       return undefined;
     },
     changesBack: async function* (atMs) {
-      let quiet: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;
+      let quietPeriod: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;
       for (const span of spans.toReversed()) {
         if (span.afterMs >= atMs) continue;
         // Skip the files without changes: each file records when its console last saw a change before it.
-        if (span.writer === quiet?.writer && span.afterMs >= (quiet.sinceMs ?? atMs)) continue;
-        const { lines } = await read(span.path);
+        if (span.writer === quietPeriod?.writer && span.afterMs >= (quietPeriod.sinceMs ?? atMs)) continue;
+        const { lines } = await readCached(span.path);
         yield* changesOf(lines, span)
           .filter((change) => change.atMs <= atMs)
           .toReversed();
-        quiet = { writer: span.writer, sinceMs: changeBefore(lines, span) };
+        quietPeriod = { writer: span.writer, sinceMs: changeBefore(lines, span) };
       }
     },
     changes: async function* ({ fromMs = -Infinity, toMs = Infinity } = {}) {
-      for (const span of within(fromMs, toMs)) {
-        const { lines } = await read(span.path);
+      for (const span of spansBetween(fromMs, toMs)) {
+        const { lines } = await readCached(span.path);
         yield* changesOf(lines, span).filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
       }
     },

@@ -10,18 +10,18 @@ import { type File, recordedFiles } from './format.ts';
 
 const HOUR_MS = 3_600_000;
 /** The free bytes needed to resume on a full disk, enough for some minutes. `deleteOldest` frees twice as many. */
-const ROOM = 1_000_000;
+const MIN_FREE_BYTES = 1_000_000;
 
 export type Limits = { readonly hours: number; readonly bytes: number };
 
-type Stored = File & { readonly size: number; readonly mtimeMs: number };
+type StoredFile = File & { readonly size: number; readonly mtimeMs: number };
 
-const namesIn = async (directory: string): Promise<readonly File[]> =>
+const recordingFilesIn = async (directory: string): Promise<readonly File[]> =>
   recordedFiles((await readdir(directory)).map((name) => join(directory, name)));
 
 /** The number of the file that was begun last; 0 if there is none. */
 export const newestNumber = async (directory: string): Promise<number> =>
-  (await namesIn(directory)).reduce((newest, { number }) => Math.max(newest, number), 0);
+  (await recordingFilesIn(directory)).reduce((newest, { number }) => Math.max(newest, number), 0);
 
 /** Like `mkdir -p`. Node's `recursive` option is not used, because it reports ENOENT on a read-only disk. */
 export const createDirectory = async (directory: string): Promise<void> => {
@@ -39,36 +39,36 @@ export const createDirectory = async (directory: string): Promise<void> => {
 };
 
 /** Lists the files, newest first. Files that another console deletes meanwhile are skipped. */
-const stored = async (directory: string): Promise<readonly Stored[]> => {
-  const found = await Promise.all(
-    (await namesIn(directory)).map(async (file) => {
+const listWithSizes = async (directory: string): Promise<readonly StoredFile[]> => {
+  const files = await Promise.all(
+    (await recordingFilesIn(directory)).map(async (file) => {
       const stats = await stat(file.path).catch(() => undefined);
       return stats === undefined ? [] : [{ ...file, size: stats.size, mtimeMs: stats.mtimeMs }];
     }),
   );
-  return found.flat().toSorted((one, other) => other.number - one.number || other.startMs - one.startMs);
+  return files.flat().toSorted((one, other) => other.number - one.number || other.startMs - one.startMs);
 };
 
 /** Deletes a file, which may be gone already. */
 export const remove = (path: string): Promise<void> => unlink(path).catch(() => {});
 
 /**
- * Keeps the last `hours` in which something was recorded, and deletes the oldest files beyond `bytes`. `current` is the
+ * Keeps the last `hours` in which something was recorded, and deletes the oldest files beyond `bytes`. `openPath` is the
  * path of the open file, which is never deleted and may still grow by `reserved` bytes.
  */
 export const prune = async (
   directory: string,
   { hours, bytes }: Limits,
-  current: string,
+  openPath: string,
   reserved: number,
 ): Promise<void> => {
-  const recorded = new Set<number>();
-  let total = reserved;
-  for (const { path, size, startMs } of await stored(directory)) {
-    total += size;
-    recorded.add(Math.floor(startMs / HOUR_MS));
+  const recordedHours = new Set<number>();
+  let totalBytes = reserved;
+  for (const { path, size, startMs } of await listWithSizes(directory)) {
+    totalBytes += size;
+    recordedHours.add(Math.floor(startMs / HOUR_MS));
     // The current, incomplete hour does not count towards the limit.
-    if (path !== current && (total > bytes || recorded.size > hours + 1)) await remove(path);
+    if (path !== openPath && (totalBytes > bytes || recordedHours.size > hours + 1)) await remove(path);
   }
 };
 
@@ -76,16 +76,16 @@ export const isFullDisk = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].incl
 
 /** Makes room by deleting the oldest files, but none of the last hour. False if that frees nothing. */
 export const deleteOldest = async (directory: string, clock: Clock): Promise<boolean> => {
-  let freed = 0;
-  for (const { path, size, mtimeMs } of (await stored(directory)).toReversed()) {
-    if (freed >= 2 * ROOM || Math.abs(clock.now() - mtimeMs) < HOUR_MS) break;
+  let freedBytes = 0;
+  for (const { path, size, mtimeMs } of (await listWithSizes(directory)).toReversed()) {
+    if (freedBytes >= 2 * MIN_FREE_BYTES || Math.abs(clock.now() - mtimeMs) < HOUR_MS) break;
     await remove(path);
-    freed += size;
+    freedBytes += size;
   }
-  return freed > 0;
+  return freedBytes > 0;
 };
 
 export const hasRoom = async (directory: string): Promise<boolean> => {
   const { bavail, bsize } = await statfs(directory);
-  return bavail * bsize >= ROOM;
+  return bavail * bsize >= MIN_FREE_BYTES;
 };

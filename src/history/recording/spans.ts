@@ -11,10 +11,10 @@ import { FILE_MS, type File, recordedFiles } from './format.ts';
 import { Unreadable } from './parse.ts';
 
 /** A limit against gzip bombs. It is more than a console writes into one file. */
-const FILE_CHARS = 512 * 1024 * 1024;
+const MAX_FILE_BYTES = 512 * 1024 * 1024;
 
 /** Most files fit in one chunk. Each further chunk waits for the thread pool, which is slow on a busy host. */
-const PART_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
 /** The complete lines of a file. `problem` says why the rest could not be read. */
 type Lines = { readonly lines: readonly string[]; readonly problem?: string };
@@ -25,14 +25,14 @@ export const linesOf = async (path: string): Promise<Lines> => {
   let size = 0;
   let problem: string | undefined;
   // A file that is still being written, or whose console was killed, has no gzip trailer.
-  const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: PART_BYTES });
-  const file = createReadStream(path, { highWaterMark: PART_BYTES });
+  const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: CHUNK_BYTES });
+  const file = createReadStream(path, { highWaterMark: CHUNK_BYTES });
   file.once('error', (error) => gunzip.destroy(error));
   try {
     for await (const chunk of file.pipe(gunzip)) {
       chunks.push(chunk as Buffer);
       size += (chunk as Buffer).length;
-      if (size > FILE_CHARS) throw new Unreadable('it is too large');
+      if (size > MAX_FILE_BYTES) throw new Unreadable('it is too large');
     }
   } catch (error) {
     problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or not a recording' : reasonIn(error);
@@ -58,47 +58,47 @@ export type Span = {
 };
 
 /** The owner and the end time of a console's files, as read from its last one. */
-type Ending = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
+type FileSummary = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
 
 /**
  * Caches the ending of each console's last file, by path. A host with many operators has hundreds of such files, and
  * most of them never change again.
  */
-export type Endings = Map<string, Ending>;
+export type Endings = Map<string, FileSummary>;
 
 /** One console, and its files in the order in which it wrote them. */
-export type Writer = Omit<Ending, 'size'> & { readonly files: readonly File[] };
+export type Writer = Omit<FileSummary, 'size'> & { readonly files: readonly File[] };
 
-const endingOf = async ({ path, startMs }: File, known: Endings): Promise<Ending> => {
+const summariseFile = async ({ path, startMs }: File, cache: Endings): Promise<FileSummary> => {
   const { size } = await stat(path);
-  const before = known.get(path);
-  if (before?.size === size) return before;
+  const cached = cache.get(path);
+  if (cached?.size === size) return cached;
   const { lines, problem = 'it is empty' } = await linesOf(path);
   if (lines.length === 0) throw new Unreadable(problem);
-  const ending = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
-  known.set(path, ending);
-  return ending;
+  const summary = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
+  cache.set(path, summary);
+  return summary;
 };
 
 export const reasonOf = (error: unknown): string => sanitiseLine(reasonIn(error));
 
-/** Finds the consoles that wrote these files. `note` is called for each file that cannot be read. */
+/** Finds the consoles that wrote these files. `reportProblem` is called for each file that cannot be read. */
 export const writersOf = async (
   paths: readonly string[],
-  known: Endings,
-  note: (path: string, reason: string) => void,
+  cache: Endings,
+  reportProblem: (path: string, reason: string) => void,
 ): Promise<readonly Writer[]> => {
   const writers: Writer[] = [];
-  for (const own of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
-    const sorted = own.toSorted((one, other) => one.number - other.number);
+  for (const writerFiles of Map.groupBy(recordedFiles(paths), ({ writer }) => writer).values()) {
+    const sortedFiles = writerFiles.toSorted((one, other) => one.number - other.number);
     // Usually the last file is readable. It is empty if the console was killed just after creating it.
-    for (let last = sorted.at(-1); last !== undefined; last = sorted.at(-1)) {
+    for (let lastFile = sortedFiles.at(-1); lastFile !== undefined; lastFile = sortedFiles.at(-1)) {
       try {
-        writers.push({ ...(await endingOf(last, known)), files: sorted });
+        writers.push({ ...(await summariseFile(lastFile, cache)), files: sortedFiles });
         break;
       } catch (error) {
-        note(last.path, reasonOf(error));
-        sorted.pop();
+        reportProblem(lastFile.path, reasonOf(error));
+        sortedFiles.pop();
       }
     }
   }
@@ -106,7 +106,7 @@ export const writersOf = async (
 };
 
 /** Returns the parts of `span` that are outside all `covered` spans. */
-const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
+const subtractSpans = (span: Span, covered: readonly Span[]): readonly Span[] =>
   covered.reduce<readonly Span[]>(
     (parts, { afterMs, untilMs }) =>
       parts.flatMap((part) =>
@@ -115,7 +115,7 @@ const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
           : [
               { ...part, untilMs: afterMs },
               { ...part, afterMs: untilMs },
-            ].filter((rest) => rest.untilMs > rest.afterMs),
+            ].filter((remainder) => remainder.untilMs > remainder.afterMs),
       ),
     [span],
   );
@@ -127,22 +127,24 @@ const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
 export const spansOf = (writers: readonly Writer[]): readonly Span[] => {
   const startOf = ({ files }: Writer): number => files[0]?.startMs ?? 0;
   const spans: Span[] = [];
-  const inOrder = writers.toSorted((one, other) => other.nodes - one.nodes || startOf(one) - startOf(other));
-  for (const { files, endMs } of inOrder) {
-    const own = files.map(({ path, writer, startMs }, index): Span => {
+  const writersByPriority = writers.toSorted(
+    (one, other) => other.nodes - one.nodes || startOf(one) - startOf(other),
+  );
+  for (const { files, endMs } of writersByPriority) {
+    const writerSpans = files.map(({ path, writer, startMs }, index): Span => {
       // If the clock was set back, the next file seems to be older.
-      const next = files[index + 1]?.startMs ?? endMs;
-      const longest = startMs + FILE_MS;
+      const nextStartMs = files[index + 1]?.startMs ?? endMs;
+      const latestEndMs = startMs + FILE_MS;
       return {
         path,
         writer,
         startMs,
         afterMs: startMs - 1,
-        untilMs: next < startMs ? longest : Math.min(next, longest),
+        untilMs: nextStartMs < startMs ? latestEndMs : Math.min(nextStartMs, latestEndMs),
       };
     });
     const covered = [...spans];
-    spans.push(...own.flatMap((span) => without(span, covered)));
+    spans.push(...writerSpans.flatMap((span) => subtractSpans(span, covered)));
   }
   return spans.toSorted((one, other) => one.afterMs - other.afterMs);
 };

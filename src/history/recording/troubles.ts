@@ -33,11 +33,11 @@ export const troublesIn = async (recording: Recording): Promise<readonly Inciden
  */
 export const troubleAt = async (recording: Pick<Recording, 'changesBack'>, atMs: number, sinceMs = 0) => {
   const changes: VerdictChange[] = [];
-  let troubleMs = -Infinity;
+  let earliestProblemMs = -Infinity;
   for await (const change of recording.changesBack(atMs)) {
     const to = change.subject.kind === 'cluster' ? change.to : 'unknown';
-    if (change.atMs < sinceMs || (to === 'ok' && troubleMs - change.atMs >= RELAPSE_MS)) break;
-    if (isTrouble(to)) troubleMs = change.atMs;
+    if (change.atMs < sinceMs || (to === 'ok' && earliestProblemMs - change.atMs >= RELAPSE_MS)) break;
+    if (isTrouble(to)) earliestProblemMs = change.atMs;
     changes.push(change);
   }
   changes.reverse();
@@ -50,7 +50,7 @@ export const RECENT_MS = 12 * 3_600_000;
 /** A shorter incident is mentioned only if the cluster was down, because every restart degrades it for a moment. */
 const NOTEWORTHY_MS = 60_000;
 
-/** Judging every state of a long incident takes minutes, so only this many are judged. */
+/** Evaluating every state of a long incident takes minutes, so only this many are evaluated. */
 const SAMPLES_MAX = 12;
 
 /** Returns the last incident before `nowMs`; undefined if it has not ended, or was too short to mention. */
@@ -70,8 +70,8 @@ export const lastTroubleIn = async (
   }
   if (toMs - fromMs < NOTEWORTHY_MS && !periods.some((period) => period.isDown)) return undefined;
   const statuses: (ClusterStatus & Period)[] = [];
-  const ranked = sortByScores(periods, (period) => [period.isDown, period.toMs - period.fromMs]);
-  for (const period of ranked.slice(0, SAMPLES_MAX)) {
+  const rankedPeriods = sortByScores(periods, (period) => [period.isDown, period.toMs - period.fromMs]);
+  for (const period of rankedPeriods.slice(0, SAMPLES_MAX)) {
     const moment = await recording.at(period.toMs - 1);
     if (moment !== undefined) statuses.push({ ...statusOf(moment.cluster), ...period });
     // The console must stay responsive meanwhile.

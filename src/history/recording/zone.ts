@@ -4,14 +4,14 @@ import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
 
 /** The offset at the start of the file is the fallback for a zone that has no name, or is unknown to the reader. */
 export const zoneSchema = z.object({ utcOffsetMinutes: z.number(), timeZone: z.string().optional() });
-type WrittenZone = z.output<typeof zoneSchema>;
+type StoredZone = z.output<typeof zoneSchema>;
 
-export const writtenZone = (zone: TimeZone, atMs: number): WrittenZone => ({
+export const writtenZone = (zone: TimeZone, atMs: number): StoredZone => ({
   utcOffsetMinutes: offsetAt(atMs, zone),
   ...(typeof zone === 'string' && { timeZone: zone }),
 });
 
-export const zoneIn = ({ utcOffsetMinutes, timeZone }: WrittenZone): TimeZone => {
+export const zoneIn = ({ utcOffsetMinutes, timeZone }: StoredZone): TimeZone => {
   const zone = timeZone ?? utcOffsetMinutes;
   try {
     offsetAt(0, zone);

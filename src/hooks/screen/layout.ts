@@ -15,12 +15,19 @@ export type Frame = Size & {
   readonly listRows: number;
 };
 
+/** The height of the header while it has no problem to report. */
 const QUIET_HEADER_ROWS = 2;
+
+/** The full header grows with the terminal. A single host needs one row less than a cluster. */
+const fullHeaderRows = (terminalRows: number, isOneHost: boolean): number => {
+  if (terminalRows < 20) return 4;
+  const clusterRows = terminalRows < 32 ? 6 : 7;
+  return isOneHost ? clusterRows - 1 : clusterRows;
+};
 
 /** The frame for a terminal. The header has only two heights, so that it moves the rows below it once per incident. */
 export const frameFor = ({ columns, rows }: Size, isOneHost = false, isQuiet = false): Frame => {
-  const fullRows = rows < 20 ? 4 : (rows < 32 ? 6 : 7) - Number(isOneHost);
-  const headerRows = isQuiet ? QUIET_HEADER_ROWS : fullRows;
+  const headerRows = isQuiet ? QUIET_HEADER_ROWS : fullHeaderRows(rows, isOneHost);
   const listRows = Math.max(0, rows - headerRows - ROWS_AROUND_LIST);
   return { columns, rows, isTooSmall: columns < MIN_COLUMNS || rows < MIN_ROWS, headerRows, listRows };
 };

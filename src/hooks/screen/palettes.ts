@@ -14,11 +14,11 @@ export type Palette = {
   /** For terminals with 16 colours, which define their exact values themselves. */
   readonly basic: Readonly<Record<Hue, ForegroundColorName>>;
   /** Defaults to `SELECTED`. */
-  readonly selected?: Selected;
+  readonly selected?: SelectionColors;
 };
 
 /** The colours of the selected row. Without `hues`, those of the palette stay. */
-type Selected = {
+type SelectionColors = {
   readonly ground: Color;
   readonly text: Color;
   readonly muted: Color;
@@ -28,7 +28,7 @@ type Selected = {
 const WHITE: Color = ['#ffffff', 231];
 const BLACK: Color = ['#000000', 16];
 
-const ON_DARK: Palette['hues'] = {
+const HUES_ON_DARK: Palette['hues'] = {
   ok: ['#5fffaf', 85],
   degraded: ['#ffd700', 220],
   starting: ['#5fafff', 75],
@@ -36,8 +36,8 @@ const ON_DARK: Palette['hues'] = {
   down: ['#ff875f', 209],
 };
 
-export const SELECTED: Selected = { ground: ['#3a3a3a', 237], text: WHITE, muted: ['#c6c6c6', 251] };
-const SELECTED_LIGHT: Selected = { ground: ['#e4e4e4', 254], text: BLACK, muted: ['#585858', 240] };
+export const SELECTED: SelectionColors = { ground: ['#3a3a3a', 237], text: WHITE, muted: ['#c6c6c6', 251] };
+const SELECTED_LIGHT: SelectionColors = { ground: ['#e4e4e4', 254], text: BLACK, muted: ['#585858', 240] };
 
 export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   /** Hues near Okabe and Ito's, of medium lightness: the contrast is at least 3:1 both on white and on black. */
@@ -51,7 +51,7 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
     },
     basic: { ok: 'green', degraded: 'yellow', starting: 'cyan', late: 'yellow', down: 'red' },
     // The terminal may be dark or light; the row is dark on both.
-    selected: { ...SELECTED, hues: ON_DARK },
+    selected: { ...SELECTED, hues: HUES_ON_DARK },
   },
   light: {
     hues: {

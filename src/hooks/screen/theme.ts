@@ -66,7 +66,7 @@ export type Theme = {
 
 type Styles = Readonly<Record<Tone, TextStyle>>;
 
-const GLYPHS: Readonly<Record<Verdict, readonly [string, string]>> = {
+const GLYPHS: Readonly<Record<Verdict, readonly [unicode: string, ascii: string]>> = {
   ok: ['●', '+'],
   degraded: ['◐', '~'],
   starting: ['◌', 'o'],
@@ -124,7 +124,7 @@ const ASCII: Symbols = {
 };
 
 /** How a tone looks, whatever colours the terminal has. */
-type Look = {
+type ToneSpec = {
   readonly hue?: Hue;
   /** Less important than other text. */
   readonly muted?: true;
@@ -135,7 +135,7 @@ type Look = {
   readonly underline?: true;
 };
 
-const LOOKS: Readonly<Record<Tone, Look>> = {
+const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   plain: {},
   strong: { bold: true },
   faint: { muted: true },
@@ -158,49 +158,54 @@ const LOOKS: Readonly<Record<Tone, Look>> = {
   'banner-yellow': { ground: BANNERS.yellow },
 };
 
-const hasOwnColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
+const hasExactColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
 
 /** A colour as Ink takes it. `basic` is its name on a terminal with 16 colours. */
 const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string | undefined =>
   ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
 
 /** With 16 colours, a background is drawn as inverse text, as only the terminal knows which colours contrast. */
-const onGround = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
-  hasOwnColors(mode)
+const backgroundStyle = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
+  hasExactColors(mode)
     ? { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text), bold: true }
     : { color: colorIn(mode, ground, basic), inverse: true, bold: true };
 
-const styleOf = (mode: ColorMode, palette: Palette, { hue, muted, ground, ...rest }: Look): TextStyle => {
+const styleOf = (
+  mode: ColorMode,
+  palette: Palette,
+  { hue, muted, ground, ...attributes }: ToneSpec,
+): TextStyle => {
   if (mode === 'none') return {};
-  if (ground !== undefined) return onGround(mode, ground);
-  if (muted !== true) return { ...rest, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
-  return palette.muted !== undefined && hasOwnColors(mode)
+  if (ground !== undefined) return backgroundStyle(mode, ground);
+  if (muted !== true)
+    return { ...attributes, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
+  return palette.muted !== undefined && hasExactColors(mode)
     ? { color: colorIn(mode, palette.muted) }
     : { dimColor: true };
 };
 
-const stylesBy = (style: (look: Look) => TextStyle): Styles =>
-  Object.fromEntries(Object.entries(LOOKS).map(([tone, look]) => [tone, style(look)])) as Styles;
+const stylesBy = (style: (spec: ToneSpec) => TextStyle): Styles =>
+  Object.fromEntries(Object.entries(TONE_SPECS).map(([tone, spec]) => [tone, style(spec)])) as Styles;
 
 /** The selected row keeps the colours of its verdicts where the terminal has enough of them. */
 const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => {
-  if (tone !== 'cursor' || !hasOwnColors(mode)) {
-    const bar = styleOf(mode, palette, LOOKS[tone]);
+  if (tone !== 'cursor' || !hasExactColors(mode)) {
+    const bar = styleOf(mode, palette, TONE_SPECS[tone]);
     // The bar itself is inverse here, so an inverse tone stands out by inverting it again.
-    return stylesBy((look) => (look.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
+    return stylesBy((spec) => (spec.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
   }
   const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
   const plain = { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text) };
-  return stylesBy((look) => {
-    const own = styleOf(mode, { ...palette, hues, muted }, look);
-    return { ...plain, ...own, color: own.color ?? plain.color };
+  return stylesBy((spec) => {
+    const toneStyle = styleOf(mode, { ...palette, hues, muted }, spec);
+    return { ...plain, ...toneStyle, color: toneStyle.color ?? plain.color };
   });
 };
 
 export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: ThemeOptions): Theme => {
   const palette = PALETTES[name];
   // Components are drawn again when they get another theme, so each is made once.
-  const onBars = new Map<BarTone, Theme>();
+  const barThemes = new Map<BarTone, Theme>();
   const theme: Theme = {
     ascii,
     isUtf8,
@@ -208,11 +213,11 @@ export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: T
     symbols: ascii ? ASCII : UNICODE,
     glyph: (verdict) => GLYPHS[verdict][ascii ? 1 : 0],
     border: ascii ? 'classic' : 'round',
-    styles: stylesBy((look) => styleOf(color, palette, look)),
+    styles: stylesBy((spec) => styleOf(color, palette, spec)),
     onBar: (tone) => {
-      const found = onBars.get(tone) ?? { ...theme, styles: barStyles(color, palette, tone) };
-      onBars.set(tone, found);
-      return found;
+      const barTheme = barThemes.get(tone) ?? { ...theme, styles: barStyles(color, palette, tone) };
+      barThemes.set(tone, barTheme);
+      return barTheme;
     },
   };
   return theme;

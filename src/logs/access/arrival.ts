@@ -1,6 +1,7 @@
 /**
- * Dates the requests of a reading on our clock. A log has a clock of its own: a server may hold lines in a buffer, date
- * them by the start of the request, or write them in another time zone. Pure.
+ * Converts the times of the requests in one read of an access log to our clock. The logged times cannot be used as
+ * they are: a server may hold lines in a buffer, date them by the start of the request, or write them in another time
+ * zone. Pure.
  */
 
 import { countOf, INTERVAL_MS } from '../request-history.ts';
@@ -37,17 +38,20 @@ export const arrivalOf = (
   const { age, requests, lastLineMs, writtenMs, nodeNowMs, nowMs, previousMs } = reading;
   // The last line was written with the file, whatever time it shows.
   const shiftMs = writtenMs && lastLineMs ? writtenMs - lastLineMs : 0;
-  const ourMs = (loggedMs: number): number =>
+  const toOurClock = (loggedMs: number): number =>
     Math.min(nowMs, Math.round(loggedMs + shiftMs + nowMs - nodeNowMs));
-  const old = requests.filter(({ loggedMs }) => loggedMs && nowMs - ourMs(loggedMs) > FRESH_MS);
+  const oldRequests = requests.filter(({ loggedMs }) => loggedMs && nowMs - toOurClock(loggedMs) > FRESH_MS);
   // One slow request that is dated by its start does not make the whole log late.
-  const isFresh = countOf(old) < Math.max(LATE.lines, LATE.share * countOf(requests));
+  const isFresh = countOf(oldRequests) < Math.max(LATE.lines, LATE.share * countOf(requests));
   if (age === 'new' && isFresh) return { atMsOf: () => nowMs, delayMs: 0 };
-  const oldestMs = old.reduce((oldest, { loggedMs }) => Math.min(oldest, ourMs(loggedMs)), nowMs);
+  const oldestMs = oldRequests.reduce(
+    (oldest, { loggedMs }) => Math.min(oldest, toOurClock(loggedMs)),
+    nowMs,
+  );
   const undatedMs = age === 'new' ? nowMs : 0;
   const isLate = age === 'new' && previousMs - oldestMs > INTERVAL_MS;
   return {
-    atMsOf: (loggedMs) => (loggedMs && age !== 'past' ? ourMs(loggedMs) : undatedMs),
+    atMsOf: (loggedMs) => (loggedMs && age !== 'past' ? toOurClock(loggedMs) : undatedMs),
     delayMs: isLate ? Math.min(DELAY_MAX_MS, previousMs - oldestMs + 2 * INTERVAL_MS) : 0,
   };
 };

@@ -1,6 +1,8 @@
 /**
  * Turns the format of an access log into a layout: the steps with which observe/files/count-requests.awk takes a line
- * apart. Fields are found by their position, because a client controls the path, the user name and the user agent. Pure.
+ * apart. Fields are found by their position, because a client controls the path, the user name and the user agent. A
+ * step is the letter of an operation, the letter of a role, and an encoded literal: `Ls_20` takes the text up to the
+ * next space as the status. Pure.
  */
 
 /** What a field holds, with its letter in a step. `word`, `number` and `text` are not used, but must fit. */
@@ -52,7 +54,7 @@ const OPERATIONS = {
   startsWith: 'P',
   endsWith: 'S',
   contains: 'C',
-  lacks: 'N',
+  excludes: 'N',
   /** The literal is the unit of the role's duration, in ms. */
   unit: 'U',
   /** Sets the flags of the request to the role's letter if the line contains the literal. */
@@ -67,6 +69,7 @@ const OPERATIONS = {
   pairKey: 'K',
 } as const;
 
+/** Writes each byte that is not a letter or a digit as `_` and two hex digits. */
 const encode = (text: string): string =>
   [...new TextEncoder().encode(text)]
     .map((byte) => {
@@ -75,7 +78,7 @@ const encode = (text: string): string =>
     })
     .join('');
 
-const step = (operation: keyof typeof OPERATIONS, literal = '', role: Role = 'text'): string =>
+const encodeStep = (operation: keyof typeof OPERATIONS, literal = '', role: Role = 'text'): string =>
   `${OPERATIONS[operation]}${ROLES[role]}${encode(literal)}`;
 
 const isField = (token: Token | undefined): token is Field => typeof token === 'object';
@@ -88,7 +91,7 @@ const joinFields = (first: Field, second: Field): Field => {
 };
 
 /** Joins neighbours of the same kind, so that literals and fields alternate. */
-const alternating = (tokens: readonly Token[]): readonly Token[] => {
+const mergeNeighbours = (tokens: readonly Token[]): readonly Token[] => {
   const result: Token[] = [];
   for (const token of tokens.filter((one) => one !== '')) {
     const last = result.at(-1);
@@ -124,12 +127,14 @@ const withRankedDurations = (tokens: readonly Token[]): readonly Token[] => {
 const variantsOf = (tokens: readonly Token[]): readonly (readonly Token[])[] => {
   const isOptional = (token: Token | undefined): boolean => isField(token) && token.isOptional === true;
   if (!tokens.some(isOptional)) return [tokens];
-  const without = tokens.flatMap((token, at): Token | [] => {
+  const withoutOptional = tokens.flatMap((token, at): Token | [] => {
     if (isOptional(token)) return [];
     return typeof token === 'string' && isOptional(tokens[at + 1]) ? token.replace(/ $/u, '') : token;
   });
   const isWithinGroup = (at: number): boolean => isOptional(tokens[at - 1]) && isOptional(tokens[at + 1]);
-  return [without, tokens.filter((token, at) => token !== ' ' || !isWithinGroup(at))].map(alternating);
+  return [withoutOptional, tokens.filter((token, at) => token !== ' ' || !isWithinGroup(at))].map(
+    mergeNeighbours,
+  );
 };
 
 /** Reads from the left up to the field at `pivot`, then from the right. That field gets what remains. */
@@ -140,11 +145,11 @@ const stepsAround = (tokens: readonly Token[], pivot: number): readonly string[]
   const fromLeft = fields.filter(({ at }) => at < pivot);
   const fromRight = fields.filter(({ at }) => at > pivot).toReversed();
   return [
-    ...(start === '' ? [] : [step('startsWith', start)]),
-    ...(end === '' ? [] : [step('endsWith', end)]),
-    ...fromLeft.map(({ at, role }) => step('takeFirst', literalAt(at + 1), role)),
-    ...fromRight.map(({ at, role }) => step('takeLast', literalAt(at - 1), role)),
-    step('takeFirst', '', fields.find(({ at }) => at === pivot)?.role),
+    ...(start === '' ? [] : [encodeStep('startsWith', start)]),
+    ...(end === '' ? [] : [encodeStep('endsWith', end)]),
+    ...fromLeft.map(({ at, role }) => encodeStep('takeFirst', literalAt(at + 1), role)),
+    ...fromRight.map(({ at, role }) => encodeStep('takeLast', literalAt(at - 1), role)),
+    encodeStep('takeFirst', '', fields.find(({ at }) => at === pivot)?.role),
   ];
 };
 
@@ -177,33 +182,37 @@ export type Signs = {
   readonly mayOmitSuccesses?: boolean | undefined;
 };
 
-const signSteps = ({ contains, lacks, flags = {}, mayOmitSuccesses }: Signs): readonly string[] => [
-  ...(contains === undefined ? [] : [step('contains', contains)]),
-  ...(lacks === undefined ? [] : [step('lacks', lacks)]),
-  ...(mayOmitSuccesses ? [step('keepErrors')] : []),
+const markerSteps = ({ contains, lacks, flags = {}, mayOmitSuccesses }: Signs): readonly string[] => [
+  ...(contains === undefined ? [] : [encodeStep('contains', contains)]),
+  ...(lacks === undefined ? [] : [encodeStep('excludes', lacks)]),
+  ...(mayOmitSuccesses ? [encodeStep('keepErrors')] : []),
   ...Object.entries(flags).map(([text, letter]) => `${OPERATIONS.mark}${letter}${encode(text)}`),
 ];
 
 const unitSteps = (field: Field): readonly string[] =>
-  isDuration(field) ? [step('unit', `${field.unitMs}`, field.role)] : [];
+  isDuration(field) ? [encodeStep('unit', `${field.unitMs}`, field.role)] : [];
 
 /** A field that is found by its key, in JSON or in pairs such as `status=200`. */
 export type KeyedField = Field & { readonly key: string };
 
 const keySteps = (fields: readonly KeyedField[], operation: 'jsonKey' | 'pairKey'): readonly string[] =>
-  fields.flatMap((field) => [...unitSteps(field), step(operation, field.key, field.role)]);
+  fields.flatMap((field) => [...unitSteps(field), encodeStep(operation, field.key, field.role)]);
 
 /** The layout for lines of JSON or of pairs. Of several keys with the same role, the first that a line has counts. */
-export const keyedLayout = (kind: 'json' | 'pairs', fields: readonly KeyedField[], signs: Signs): Layout => {
+export const keyedLayout = (
+  kind: 'json' | 'pairs',
+  fields: readonly KeyedField[],
+  markers: Signs,
+): Layout => {
   const operation = kind === 'json' ? 'jsonKey' : 'pairKey';
   const { status = [], other = [] } = Object.groupBy(fields, ({ role }) =>
     role === 'status' ? role : 'other',
   );
   return [
-    ...signSteps(signs),
-    step('contains', kind === 'json' ? '{' : '='),
+    ...markerSteps(markers),
+    encodeStep('contains', kind === 'json' ? '{' : '='),
     ...keySteps(status, operation),
-    step('needsStatus'),
+    encodeStep('needsStatus'),
     ...keySteps(other, operation),
   ].join(':');
 };
@@ -214,24 +223,26 @@ export const keyedLayout = (kind: 'json' | 'pairs', fields: readonly KeyedField[
  */
 export const layoutsOf = (
   format: readonly Token[],
-  signs: Signs = {},
+  markers: Signs = {},
   pairs: readonly KeyedField[] = [],
 ): readonly Layout[] =>
-  variantsOf(alternating(format)).flatMap((variant) => {
+  variantsOf(mergeNeighbours(format)).flatMap((variant) => {
     const tokens = withRankedDurations(withSplitRequest(variant));
     const fields = tokens.filter(isField);
     if (fields.length === 0) return [];
     const hasListSeparator = tokens.some((token) => typeof token === 'string' && /, | : /u.test(token));
     const joinsLists = fields.some(({ isList }) => isList) && !hasListSeparator;
-    const first = [
-      ...signSteps(signs),
+    const commonSteps = [
+      ...markerSteps(markers),
       ...keySteps(pairs, 'pairKey'),
       ...fields.flatMap(unitSteps),
-      ...(joinsLists ? [step('joinLists')] : []),
+      ...(joinsLists ? [encodeStep('joinLists')] : []),
     ];
-    return pivotsOf(tokens, joinsLists).map((pivot) => [...first, ...stepsAround(tokens, pivot)].join(':'));
+    return pivotsOf(tokens, joinsLists).map((pivot) =>
+      [...commonSteps, ...stepsAround(tokens, pivot)].join(':'),
+    );
   });
 
 /** Whether the format has a status that can be separated from its neighbours. */
 export const hasStatus = (format: readonly Token[]): boolean =>
-  alternating(format).some((token) => isField(token) && token.role === 'status');
+  mergeNeighbours(format).some((token) => isField(token) && token.role === 'status');

@@ -13,11 +13,11 @@ const LIST: Field = { role: 'word', isList: true };
 /** "05/Jan/2026:10:00:07 +0100". */
 const TIME_AND_ZONE = [TIME, ' ', TIME];
 
-type Meanings = readonly (readonly [name: RegExp, tokens: Token | readonly Token[]])[];
+type FieldTable = readonly (readonly [name: RegExp, tokens: Token | readonly Token[]])[];
 
 /** A field that no row names may hold any text. */
-const lookUp = (meanings: Meanings, name: string): readonly Token[] =>
-  [meanings.find(([pattern]) => pattern.test(name))?.[1] ?? TEXT].flat();
+const tokensForName = (table: FieldTable, name: string): readonly Token[] =>
+  [table.find(([pattern]) => pattern.test(name))?.[1] ?? TEXT].flat();
 
 /** Splits the format at each match of `pattern`, which `tokensOf` replaces. */
 const tokenise = (
@@ -34,7 +34,7 @@ const tokenise = (
   return [...tokens, format.slice(end)];
 };
 
-const NGINX: Meanings = [
+const NGINX: FieldTable = [
   [/^status$/u, field('status')],
   [/^request$/u, field('request')],
   [/^(?:request_uri|uri|document_uri)$/u, field('path')],
@@ -56,10 +56,12 @@ const NGINX: Meanings = [
 ];
 
 const nginxTokens = (format: string): readonly Token[] =>
-  tokenise(format, /\$(?:\{(\w+)\}|(\w+))/gu, ([, braced, bare]) => lookUp(NGINX, braced ?? bare ?? ''));
+  tokenise(format, /\$(?:\{(\w+)\}|(\w+))/gu, ([, braced, bare]) =>
+    tokensForName(NGINX, braced ?? bare ?? ''),
+  );
 
 /** The names are the letter of a field, after its argument in braces if it has one. */
-const APACHE: Meanings = [
+const APACHE: FieldTable = [
   [/^s$/u, field('status')],
   [/^r$/u, field('request')],
   [/^U$|^\{request_uri\}e$/u, field('path')],
@@ -79,7 +81,7 @@ const APACHE: Meanings = [
 const strftimeTokens = (format: string): readonly Token[] => {
   const pattern = format.replace(/^(?:begin|end):/u, '');
   if (pattern.endsWith('_frac')) return [TIME];
-  return pattern.split(' ').flatMap((_, at) => (at === 0 ? [TIME] : [' ', TIME]));
+  return pattern.split(' ').flatMap((_, index) => (index === 0 ? [TIME] : [' ', TIME]));
 };
 
 const apacheTokens = (format: string): readonly Token[] => {
@@ -90,16 +92,16 @@ const apacheTokens = (format: string): readonly Token[] => {
     unescaped,
     /%[!\d,<>]{0,40}(?:\{([^}]{0,200})\})?[<>]?(\^[a-zA-Z]{2}|[a-zA-Z%])/gu,
     (match) => {
-      const [written, argument, letter = ''] = match;
+      const [directive, argument, letter = ''] = match;
       if (letter === '%') return ['%'];
-      if (letter === 's' && hasFinalStatus && written !== '%>s') return [WORD];
+      if (letter === 's' && hasFinalStatus && directive !== '%>s') return [WORD];
       if (letter === 't' && argument) return strftimeTokens(argument);
-      return lookUp(APACHE, argument ? `{${argument.toLowerCase()}}${letter}` : letter);
+      return tokensForName(APACHE, argument ? `{${argument.toLowerCase()}}${letter}` : letter);
     },
   );
 };
 
-const HAPROXY: Meanings = [
+const HAPROXY: FieldTable = [
   [/^ST$|^\[(?:txn\.)?status\]$/u, field('status')],
   [/^r$/u, field('request')],
   [/^(?:HP|HPO|HU)$|^\[capture\.req\.uri[\],]/u, field('path')],
@@ -126,14 +128,14 @@ const haproxyTokens = (format: string): readonly Token[] => {
     const isQuoted = options.includes('+Q') || (quotesAll && !options.includes('-Q'));
     if (name === 'o') quotesAll = isQuoted;
     if (name === '%' || name === 'o') return [name === '%' ? '%' : ''];
-    const meaning = lookUp(HAPROXY, name);
+    const meaning = tokensForName(HAPROXY, name);
     return isQuoted && (name === 'r' || name.startsWith('[')) ? ['"', ...meaning, '"'] : meaning;
   });
   // A format that begins with `%{+Q}o ` logs no space at its start.
   return tokens[0] === '' && tokens[1] === '' && tokens[2] === ' ' ? tokens.slice(3) : tokens;
 };
 
-const PLAIN: Meanings = [
+const PLAIN: FieldTable = [
   [/^seconds$/u, duration(1000)],
   [/^milliseconds$/u, duration(1)],
   [/^microseconds$/u, duration(0.001)],
@@ -156,7 +158,7 @@ const PLAIN: Meanings = [
 ];
 
 /** The field that a name in known/logs/access-logs.yaml stands for, such as `status` or `milliseconds`. */
-export const plainField = (name: string): Field => lookUp(PLAIN, name)[0] as Field;
+export const plainField = (name: string): Field => tokensForName(PLAIN, name)[0] as Field;
 
 /** The notation of known/logs/access-logs.yaml: `<client> "<request>" <status> <milliseconds>ms`. */
 const plainTokens = (format: string): readonly Token[] =>

@@ -5,7 +5,7 @@ import * as z from 'zod';
 /** A successful request that takes this long is slow, ms. count-requests.awk has the same limit. */
 const SLOW_MS = 5000;
 /** A client that leaves sooner than this has not waited for the server, but has gone to another page, ms. */
-const PATIENCE_MS = 1000;
+const MIN_CLIENT_WAIT_MS = 1000;
 
 /** Any client gets these statuses from a healthy server, with an odd method, version, URL or header. */
 const UNSUPPORTED_REQUEST = [405, 414, 431, 501, 505];
@@ -38,7 +38,7 @@ export type Classified =
 const matches = (pattern: string | undefined, value: string): boolean =>
   pattern === undefined || new RegExp(`^(?:${pattern})$`, 'u').test(value);
 
-const byStatus = ({ status, ms = 0 }: LoggedResult): Classified => {
+const classifyByStatus = ({ status, ms = 0 }: LoggedResult): Classified => {
   if (status === 101 || UNSUPPORTED_REQUEST.includes(status)) return { kind: 'neutral' };
   if (status < 200) return { kind: 'unknown' };
   if (status >= 300 && status !== 304) return { kind: 'counted', outcome: `${status}` };
@@ -50,9 +50,9 @@ export const classify = (result: LoggedResult, rules: readonly OutcomeRule[]): C
   const rule = rules.find(
     (one) => matches(one.status, `${result.status}`) && matches(one.flags, result.flags),
   );
-  if (rule === undefined) return byStatus(result);
+  if (rule === undefined) return classifyByStatus(result);
   if (rule.means === 'unknown') return { kind: 'unknown', rule };
-  const hasLeftAtOnce = rule.means === 'abandoned' && (result.ms ?? PATIENCE_MS) < PATIENCE_MS;
+  const hasLeftAtOnce = rule.means === 'abandoned' && (result.ms ?? MIN_CLIENT_WAIT_MS) < MIN_CLIENT_WAIT_MS;
   return rule.means === 'upgraded' || hasLeftAtOnce
     ? { kind: 'neutral' }
     : { kind: 'counted', outcome: rule.means };

@@ -41,7 +41,7 @@ export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: st
   `${withClusterFlags(commandFor(verb), clusterFlags)} ${shellQuote(targetName(target))}`;
 
 /** The prefix of a node's name in a title. The node itself is not started or stopped, but the services on it are. */
-const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;
+const NODE_PREFIXES = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;
 
 /** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
 export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string => {
@@ -49,7 +49,7 @@ export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string
   if (own !== undefined) return `${isBuiltInReboot(own) ? 'Reboot' : `Run ${own.name} on`} ${target.node}`;
   if (isJob) return `Run ${targetPhrase(target)} now`;
   const { title, onNode, namesNothing } = verbs[displayedVerb(action)];
-  return `${title} ${target.kind === 'node' && !namesNothing ? ON_NODE[onNode] : ''}${targetPhrase(target)}`;
+  return `${title} ${target.kind === 'node' && !namesNothing ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
 };
 
 /** A unit's name without the suffix `.service`. */

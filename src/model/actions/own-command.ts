@@ -1,4 +1,4 @@
-/** Builds the command line of a user-defined command ("own command"), and describes how it ended. */
+/** Builds the command line of a custom command, which the operator has defined or typed, and describes how it ended. */
 import type { OwnCommand } from '../action.ts';
 import { formatAge } from '../text/durations.ts';
 import { sanitiseMessage } from '../text/sanitise.ts';
@@ -6,7 +6,7 @@ import { sanitiseMessage } from '../text/sanitise.ts';
 export type { OwnCommand };
 
 /** The exit codes of timeout(1) after it has ended the command with SIGTERM, and with SIGKILL. */
-const TIMED_OUT = [124, 137];
+const TIMEOUT_EXIT_CODES = [124, 137];
 const KILL_AFTER_S = 2;
 
 /**
@@ -22,8 +22,8 @@ export const ownCommandWords = ({ run, timeoutMs }: OwnCommand): readonly string
 ];
 
 /** "exit 3", "ended after 10 s". */
-export const ownExitText = ({ timeoutMs }: OwnCommand, exitCode: number, tookMs: number): string =>
-  TIMED_OUT.includes(exitCode) && tookMs >= timeoutMs
+export const ownExitText = ({ timeoutMs }: OwnCommand, exitCode: number, durationMs: number): string =>
+  TIMEOUT_EXIT_CODES.includes(exitCode) && durationMs >= timeoutMs
     ? `ended after ${formatAge(timeoutMs)}`
     : `exit ${exitCode}`;
 
@@ -51,8 +51,9 @@ export const adHocCommand = (line: string): OwnCommand => ({
   adHocLine: line,
 });
 
-export const isAdHoc = (own: OwnCommand | undefined): own is OwnCommand & { readonly adHocLine: string } =>
-  own?.adHocLine !== undefined;
+export const isAdHoc = (
+  command: OwnCommand | undefined,
+): command is OwnCommand & { readonly adHocLine: string } => command?.adHocLine !== undefined;
 
 /**
  * The built-in reboot. It is planned like a user-defined command, but is sent through sudo like any systemctl command.
@@ -68,5 +69,5 @@ export const REBOOT: OwnCommand = {
 };
 
 /** Whether the command is the built-in reboot. A plan holds only a copy of its command. */
-export const isBuiltInReboot = (own: OwnCommand | undefined): boolean =>
-  own?.reboots === true && own.name === REBOOT.name && own.run.join(' ') === REBOOT.run.join(' ');
+export const isBuiltInReboot = (command: OwnCommand | undefined): boolean =>
+  command?.reboots === true && command.name === REBOOT.name && command.run.join(' ') === REBOOT.run.join(' ');

@@ -37,10 +37,10 @@ type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
 
 /** Whether sudo allows `argv` (without `sudo -n`). Undefined if the command was not checked, so it has to be tried. */
 const mayRun = (rights: SudoRights, argv: readonly string[]): boolean | undefined => {
-  const known = rights.may.get(rightsKey(argv));
-  if (known !== undefined) return known;
-  const forAnyUnit = [...argv.slice(0, argv.indexOf('--') + 1), ANY_UNIT];
-  if (rights.may.get(rightsKey(forAnyUnit)) === true) return true;
+  const checkedResult = rights.may.get(rightsKey(argv));
+  if (checkedResult !== undefined) return checkedResult;
+  const anyUnitArgv = [...argv.slice(0, argv.indexOf('--') + 1), ANY_UNIT];
+  if (rights.may.get(rightsKey(anyUnitArgv)) === true) return true;
   return isPowerless(rights) ? false : undefined;
 };
 
@@ -53,10 +53,10 @@ export const clearable = (
   units: readonly UnitName[],
 ): readonly (readonly UnitName[])[] => {
   if (units.length === 0) return [];
-  const may = (unit: UnitName): boolean | undefined =>
+  const mayReset = (unit: UnitName): boolean | undefined =>
     rights?.by === 'sudo' ? mayRun(rights, rightsCommand('reset-failed', unit)) : undefined;
-  if (may(ANY_UNIT) !== false) return [units];
-  return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
+  if (mayReset(ANY_UNIT) !== false) return [units];
+  return units.filter((unit) => mayReset(unit) === true).map((unit) => [unit]);
 };
 
 /** Whether sudo may allow the verb only on certain units. Its rules may then not match a command that names several. */
@@ -67,16 +67,18 @@ export const isLimitedToNamedUnits = (rights: NodeRights | undefined, verb: Verb
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;
   if (rights.needsTty) return ttyRule(rights.needsTty.account);
-  const exact = rights.program === 'sudo-rs' ? ' with the exact rules for sudo-rs' : '';
+  const sudoRsHint = rights.program === 'sudo-rs' ? ' with the exact rules for sudo-rs' : '';
   // An account that may run everything with a password looks like one that may run nothing.
-  const asks = isPowerless(rights) ? ', or set ssh.sudoAsks: true if sudo asks for your password' : '';
-  return `allow it in ${rulesOf(node, rights.systemctl)}${exact}${asks}, see docs/rights.md`;
+  const passwordHint = isPowerless(rights)
+    ? ', or set ssh.sudoAsks: true if sudo asks for your password'
+    : '';
+  return `allow it in ${rulesOf(node, rights.systemctl)}${sudoRsHint}${passwordHint}, see docs/rights.md`;
 };
 
-const isRefused = (rights: NodeRights, [sudo, , ...argv]: readonly string[]): boolean =>
+const isRefused = (rights: NodeRights, [program, _sudoFlag, ...argv]: readonly string[]): boolean =>
   rights.by === 'sudo'
-    ? sudo === 'sudo' && mayRun(rights, argv) === false
-    : sudo !== 'sudo' && isPowerless(rights);
+    ? program === 'sudo' && mayRun(rights, argv) === false
+    : program !== 'sudo' && isPowerless(rights);
 
 /**
  * Returns why the node would refuse the last of these commands; empty if it is allowed, or if the rights are not known.
@@ -106,8 +108,8 @@ export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): str
 const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
   if (unit !== undefined) return mayRun(rights, rightsCommand(verb, unit));
   const prefix = rightsKey(rightsCommand(verb, ''));
-  const answers = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(prefix) ? [allowed] : []));
-  return answers.length === 0 ? undefined : answers.some(Boolean);
+  const permissions = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(prefix) ? [allowed] : []));
+  return permissions.length === 0 ? undefined : permissions.some(Boolean);
 };
 
 /** Why a verb is not offered, short enough for the footer and the help. Undefined unless it is known to be denied. */
@@ -124,8 +126,8 @@ export const verbBarred = (
       ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
       : undefined;
   if (mayUse(rights, verb, unit) !== false) return undefined;
-  const denied = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
-  return `this account may not run ${denied} on ${node}: see docs/rights.md`;
+  const deniedCommand = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
+  return `this account may not run ${deniedCommand} on ${node}: see docs/rights.md`;
 };
 
 const PRIVILEGE_TEXTS: Readonly<Record<Privilege, string>> = {
@@ -142,7 +144,7 @@ export const rightsText = (rights: NodeRights): string => {
 };
 
 /** Returns sudo's answers for the verb on single units; `[true]` if the verb is allowed on every unit. */
-const answersTo = (rights: SudoRights, verb: Verb): readonly boolean[] => {
+const permissionsPerUnit = (rights: SudoRights, verb: Verb): readonly boolean[] => {
   const prefix = rightsKey(rightsCommand(verb, ''));
   const anyUnitKey = `${prefix}${ANY_UNIT}`;
   if (rights.may.get(anyUnitKey) === true) return [true];
@@ -163,9 +165,10 @@ const sudoText = (rights: SudoRights): string => {
   if (rights.program === 'missing') return 'sudo is not installed';
   if (isPowerless(rights)) return 'without a password, sudo allows no action on the units of this node';
   const verbsByAccess = Map.groupBy(ASKED_VERBS, (verb) => {
-    const answers = answersTo(rights, verb);
-    if (answers.length === 0) return undefined;
-    return answers.every(Boolean) ? 'allowed' : answers.some(Boolean) ? 'for some units' : 'denied';
+    const permissions = permissionsPerUnit(rights, verb);
+    if (permissions.length === 0) return undefined;
+    if (permissions.every(Boolean)) return 'allowed';
+    return permissions.some(Boolean) ? 'for some units' : 'denied';
   });
   const levels = (['allowed', 'for some units', 'denied'] as const).filter((level) =>
     verbsByAccess.has(level),

@@ -48,25 +48,25 @@ const isSameTarget = (step: RolloutStep, other: Pick<Action, 'plan'>): boolean =
 
 /** Adds the rollout, or replaces its older version. A step without an action keeps the one that was filed under it. */
 export const withRollout = (rollouts: readonly Rollout[], rollout: Rollout): readonly Rollout[] => {
-  const known = rollouts.find(({ id }) => id === rollout.id);
-  if (known === undefined) {
+  const previous = rollouts.find(({ id }) => id === rollout.id);
+  if (previous === undefined) {
     // An action of another console may be older than the latest one here.
     return [rollout, ...rollouts].toSorted((a, b) => b.startedAtMs - a.startedAtMs).slice(0, ROLLOUTS_KEPT);
   }
   const steps = rollout.steps.map((step) => {
-    const action = step.action ?? known.steps.find((other) => isSameTarget(other, step))?.action;
+    const action = step.action ?? previous.steps.find((other) => isSameTarget(other, step))?.action;
     return action === undefined ? step : { ...step, action };
   });
-  return rollouts.map((other) => (other === known ? { ...rollout, steps } : other));
+  return rollouts.map((other) => (other === previous ? { ...rollout, steps } : other));
 };
 
 /** Adds the action, or replaces its older version. A step of a rollout that is not in the list is dropped. */
 export const withAction = (rollouts: readonly Rollout[], action: Action): readonly Rollout[] => {
   if (action.part === undefined) return withRollout(rollouts, rolloutOfAction(action));
-  const fileUnder = (step: RolloutStep): RolloutStep =>
+  const attachAction = (step: RolloutStep): RolloutStep =>
     isSameTarget(step, action) ? { ...step, action } : step;
   return rollouts.map((rollout) =>
-    rollout.id === action.part?.rollout ? { ...rollout, steps: rollout.steps.map(fileUnder) } : rollout,
+    rollout.id === action.part?.rollout ? { ...rollout, steps: rollout.steps.map(attachAction) } : rollout,
   );
 };
 

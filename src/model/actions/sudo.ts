@@ -3,9 +3,9 @@
 /** The path of systemctl on nearly every distribution. */
 const DEFAULT_SYSTEMCTL = '/usr/bin/systemctl';
 /** NixOS has no /usr/bin, and sudo reads no /etc/sudoers.d there: its rules are part of the system's configuration. */
-const NIXOS = '/run/current-system/';
+const NIXOS_PATH_PREFIX = '/run/current-system/';
 
-const isNixos = (path: string): boolean => path.startsWith(NIXOS);
+const isNixos = (path: string): boolean => path.startsWith(NIXOS_PATH_PREFIX);
 
 /** Names the place of the sudo rules: "/etc/sudoers.d on node02". `path` is that of systemctl on the node. */
 export const rulesOf = (node: string, path = DEFAULT_SYSTEMCTL): string =>

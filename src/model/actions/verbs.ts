@@ -191,7 +191,7 @@ export type Verb = keyof typeof specs;
 
 export const verbs: Readonly<Record<Verb, VerbSpec>> = specs;
 
-export const isVerb = (word: string): word is Verb => Object.hasOwn(verbs, word);
+export const isVerb = (name: string): name is Verb => Object.hasOwn(verbs, name);
 
 /** All verbs including `run`, for the schemas of recordings. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
@@ -210,8 +210,10 @@ export const SYSTEMCTL_VERBS = [
 
 /** The plasmatop command for a verb: "plasmatop restart" for a rerun, "plasmatop systemctl kill". */
 export const commandFor = (verb: Verb): string => {
-  if (SYSTEMCTL_VERBS.some((one) => one === verb)) return `plasmatop systemctl ${verb}`;
-  return `plasmatop ${verb === 'rerun' ? 'restart' : verb === 'bring-up' ? 'start' : verb}`;
+  if (SYSTEMCTL_VERBS.some((sharedVerb) => sharedVerb === verb)) return `plasmatop systemctl ${verb}`;
+  if (verb === 'rerun') return 'plasmatop restart';
+  if (verb === 'bring-up') return 'plasmatop start';
+  return `plasmatop ${verb}`;
 };
 
 /** The kinds of targets that the verb takes on the command line, where the restart of a step is its rerun. */

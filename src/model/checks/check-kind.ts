@@ -68,10 +68,10 @@ export type SettingSchemas = Pick<ValueSchemas, 'text' | 'block'> & {
   readonly name: (pattern: RegExp, mistake: Mistake) => TextSchema;
   readonly flag: z.ZodBoolean;
   readonly integer: z.ZodNumber;
-  readonly choice: <const Word extends string>(words: readonly Word[]) => z.ZodType<Word, Word>;
+  readonly choice: <const Choice extends string>(choices: readonly Choice[]) => z.ZodType<Choice, Choice>;
   /** A list. A file may have a single value in its place. */
   readonly oneOrMore: <T>(
-    one: z.ZodType<T, T>,
+    item: z.ZodType<T, T>,
     mistake: Mistake,
   ) => z.ZodType<readonly T[], T | readonly T[]>;
   readonly fields: z.ZodDefault<z.ZodType<readonly BodyField[], readonly BodyField[]>>;
@@ -81,15 +81,15 @@ export type SettingSchemas = Pick<ValueSchemas, 'text' | 'block'> & {
 export type Member = { readonly raft: string; readonly size: number };
 
 /** The functions that describe the checks of one kind, and their answers. */
-export type CheckWords<Check, Answer> = {
+export type CheckWords<Check, Response> = {
   /** Absent if the check uses no port. */
   readonly protocol?: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;
-  readonly healthyAnswer: (check: Check, member: Member) => Answer;
-  readonly answerText: (answer: Answer) => string;
+  readonly healthyAnswer: (check: Check, member: Member) => Response;
+  readonly answerText: (response: Response) => string;
   /** The status code of a wrong answer, if the protocol has one. */
-  readonly errorCode?: (answer: Answer, check: Check) => string | undefined;
+  readonly errorCode?: (response: Response, check: Check) => string | undefined;
   /** Returns an error in the combination of the settings; undefined if there is none. */
   readonly mistake?: (check: Check) => Mistake | undefined;
 };
@@ -104,9 +104,9 @@ export type CheckWith<Name, Shape extends z.ZodRawShape> = CheckBase &
   Readonly<z.output<KindSchema<Name, Shape>>>;
 
 /** Everything about one kind of health check except its probe, which is in `src/observe/checks`. */
-export type CheckKind<Name extends string, Shape extends z.ZodRawShape, Answer> = {
+export type CheckKind<Name extends string, Shape extends z.ZodRawShape, Response> = {
   /** The names that a topology file may write after `kind:`. */
   readonly names: readonly Name[];
   /** Returns the kind's keys in a topology file and in a recording, beside those that every check has. */
   readonly settings: (schemas: SettingSchemas) => Shape;
-} & CheckWords<CheckWith<Name, Shape>, Answer>;
+} & CheckWords<CheckWith<Name, Shape>, Response>;

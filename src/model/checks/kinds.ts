@@ -20,7 +20,7 @@ import type {
 export type { Answer };
 export type HttpAnswer = Extract<Answer, { kind: 'http' }>;
 export type DnsAnswer = Extract<Answer, { kind: 'dns' }>;
-type TcpAnswer = Extract<Answer, { kind: 'tcp' }>;
+type TcpResponse = Extract<Answer, { kind: 'tcp' }>;
 export type GrpcAnswer = Extract<Answer, { kind: 'grpc' }>;
 export type TextAnswer = Extract<Answer, { kind: 'text' }>;
 type Values = Readonly<Record<string, JsonScalar>>;
@@ -29,13 +29,14 @@ type Values = Readonly<Record<string, JsonScalar>>;
 export const GRPC_STATES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'] as const;
 
 /** Lets the compiler derive the type of a check from its settings. */
-const checkKind = <const Name extends string, Shape extends z.ZodRawShape, Own extends Answer>(
-  kind: CheckKind<Name, Shape, Own>,
+const checkKind = <const Name extends string, Shape extends z.ZodRawShape, KindResponse extends Answer>(
+  kind: CheckKind<Name, Shape, KindResponse>,
 ) => kind;
 
 const healthyValue = (field: BodyField, { raft, size }: Member): JsonScalar => {
   const { role, equals, oneOf, roles, example } = field;
-  if (role === 'raft') return Object.entries(roles ?? {}).find(([, means]) => means === raft)?.[0] ?? raft;
+  if (role === 'raft')
+    return Object.entries(roles ?? {}).find(([, meaning]) => meaning === raft)?.[0] ?? raft;
   return role === 'cluster-size' ? size : (equals ?? oneOf?.[0] ?? example ?? '');
 };
 
@@ -45,12 +46,12 @@ const healthyFields = (fields: readonly BodyField[], member: Member): Values =>
   );
 
 /** The healthy answer of a service that reports values in a protocol other than HTTP. */
-const healthyValues = ({ text, fields }: BodyRules, member: Member): TextAnswer => {
+const healthyTextResponse = ({ text, fields }: BodyRules, member: Member): TextAnswer => {
   const json = healthyFields(fields, member);
   return { kind: 'text', body: text ?? JSON.stringify(json), json };
 };
 
-const wholeText = ({ body }: TextAnswer): string => body.replace(/\s+/gu, ' ').trim();
+const bodyOnOneLine = ({ body }: TextAnswer): string => body.replace(/\s+/gu, ' ').trim();
 
 const STATUS_CLASSES = ['2xx', '3xx', '4xx'] as const;
 type ExpectedStatus = number | (typeof STATUS_CLASSES)[number];
@@ -145,7 +146,7 @@ const tcp = checkKind({
   settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional() }),
   protocol: 'tcp',
   request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
-  healthyAnswer: (): TcpAnswer => ({ kind: 'tcp' }),
+  healthyAnswer: (): TcpResponse => ({ kind: 'tcp' }),
   answerText: ({ isListed }) => (isListed ? 'the node reports that it listens' : 'connected'),
 });
 
@@ -187,8 +188,8 @@ const line = checkKind({
   }),
   protocol: 'tcp',
   request: ({ send }, host, port) => `${send.join(', ')} to ${hostPort(host, port)}`,
-  healthyAnswer: healthyValues,
-  answerText: wholeText,
+  healthyAnswer: healthyTextResponse,
+  answerText: bodyOnOneLine,
 });
 
 /** Asks MongoDB for its state, as each of its clients does before it logs in. */
@@ -198,8 +199,8 @@ const mongodb = checkKind({
   settings: ({ fields }: SettingSchemas) => ({ fields }),
   protocol: 'tcp',
   request: (_, host, port) => `mongosh ${hostPort(host, port)} --eval 'db.hello()'`,
-  healthyAnswer: healthyValues,
-  answerText: wholeText,
+  healthyAnswer: healthyTextResponse,
+  answerText: bodyOnOneLine,
 });
 
 export const LOGGED_IN = 'logged in';
@@ -213,8 +214,8 @@ const mysql = checkKind({
   protocol: 'tcp',
   request: ({ kind }, host, port) => `${kind} -h ${host} -P ${port} -u plasmatop -e 'show global status'`,
   healthyAnswer: ({ fields }, member) =>
-    healthyValues(fields.length === 0 ? { fields, text: LOGGED_IN } : { fields }, member),
-  answerText: wholeText,
+    healthyTextResponse(fields.length === 0 ? { fields, text: LOGGED_IN } : { fields }, member),
+  answerText: bodyOnOneLine,
 });
 
 /** A kind without settings, whose healthy answer is always `body`. */
@@ -222,7 +223,7 @@ const handshake = (body: string) => ({
   settings: () => ({}),
   protocol: 'tcp' as const,
   healthyAnswer: (): TextAnswer => ({ kind: 'text', body }),
-  answerText: wholeText,
+  answerText: bodyOnOneLine,
 });
 
 export const HAS_ROOT_ENTRY = 'gives its root entry';
@@ -279,7 +280,7 @@ const command = checkKind({
   }),
   request: ({ run }) => remoteCommand(run),
   healthyAnswer: (): TextAnswer => ({ kind: 'text', body: '' }),
-  answerText: (answer) => wholeText(answer) || 'no output',
+  answerText: (response) => bodyOnOneLine(response) || 'no output',
   errorCode: ({ json }) => (json?.exit === undefined ? undefined : `exit ${json.exit}`),
 });
 
@@ -300,17 +301,17 @@ export const CHECK_KINDS = [
 type AnyKind = (typeof CHECK_KINDS)[number];
 type Entry<Name, Shape> = { readonly names: readonly Name[]; readonly settings: (schemas: never) => Shape };
 
-type Loaded<Kind> =
+type LoadedCheck<Kind> =
   Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape> ? CheckWith<Name, Shape> : never;
-type Written<Kind> =
+type SettingsInput<Kind> =
   Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape>
     ? Readonly<z.input<KindSchema<Name, Shape>>>
     : never;
 
 /** A check of any kind, with its defaults filled in. */
-export type AnyCheck = Loaded<AnyKind>;
+export type AnyCheck = LoadedCheck<AnyKind>;
 /** The kind and the settings of a check as they are written in a topology file. */
-export type WrittenSettings = Written<AnyKind>;
+export type WrittenSettings = SettingsInput<AnyKind>;
 
 /** A check of this kind, or of one that shares its entry. */
 export type Check<Name, Any = AnyCheck> = Any extends { readonly kind: infer Names }
@@ -319,11 +320,11 @@ export type Check<Name, Any = AnyCheck> = Any extends { readonly kind: infer Nam
     : never
   : never;
 
-const BY_NAME = Object.fromEntries(
+const KINDS_BY_NAME = Object.fromEntries(
   CHECK_KINDS.flatMap((kind) => kind.names.map((name): [string, unknown] => [name, kind])),
 ) as Readonly<Record<AnyCheck['kind'], CheckWords<AnyCheck, Answer>>>;
 
-export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => BY_NAME[kind];
+export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => KINDS_BY_NAME[kind];
 
 export const isHttp = (check: AnyCheck): check is Check<'http'> =>
   check.kind === 'http' || check.kind === 'https';
@@ -336,15 +337,15 @@ export const isFrontPage = (check: AnyCheck): boolean =>
 
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
 
-/** The names of the other fields by which this one is judged. */
+/** The names of the other fields by which this one is evaluated. */
 export const comparedWith = ({ atLeast, unless = {} }: BodyField): readonly string[] => [
   ...(typeof atLeast === 'string' ? [atLeast] : []),
   ...Object.keys(unless),
 ];
 
 /** The field values in the answer, by name; undefined if it has none. */
-export const valuesOf = (answer: Answer | undefined): Values | undefined =>
-  answer !== undefined && 'json' in answer ? answer.json : undefined;
+export const valuesOf = (response: Answer | undefined): Values | undefined =>
+  response !== undefined && 'json' in response ? response.json : undefined;
 
 /** `host:port`, with an IPv6 address in brackets. */
 export const hostPort = (host: string, port: number | string): string =>
@@ -355,8 +356,8 @@ export const isBackendTable = (spec: AnyCheck): boolean =>
   isHttp(spec) && spec.samples?.servers !== undefined;
 
 /** The servers that the answer of a load balancer lists. */
-export const serversOf = (answer: Answer | undefined): readonly BackendServer[] =>
-  (answer?.kind === 'http' && answer.servers) || [];
+export const serversOf = (response: Answer | undefined): readonly BackendServer[] =>
+  (response?.kind === 'http' && response.servers) || [];
 
 /** A body on one line. The markup of a web page says nothing about health, so only its title is given. */
 export const bodySummary = (body: string): string => {

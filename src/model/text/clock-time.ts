@@ -42,13 +42,13 @@ export const parsePastTime = (text: string): ((nowMs: number) => number) | undef
       return new Date(now.getFullYear(), now.getMonth(), now.getDate() - daysAgo).getTime();
     };
   }
-  const ofDayMs = parseClock(text);
-  if (ofDayMs !== undefined) {
+  const timeOfDayMs = parseClock(text);
+  if (timeOfDayMs !== undefined) {
     return (nowMs) => {
       const now = new Date(nowMs);
-      const on = (date: number): number =>
-        new Date(now.getFullYear(), now.getMonth(), date, 0, 0, 0, ofDayMs).getTime();
-      return on(now.getDate()) <= nowMs ? on(now.getDate()) : on(now.getDate() - 1);
+      const timeOnDate = (date: number): number =>
+        new Date(now.getFullYear(), now.getMonth(), date, 0, 0, 0, timeOfDayMs).getTime();
+      return timeOnDate(now.getDate()) <= nowMs ? timeOnDate(now.getDate()) : timeOnDate(now.getDate() - 1);
     };
   }
   const [, day, clock = '00:00', zone = ''] = DATE.exec(text) ?? [];
@@ -69,15 +69,15 @@ type Span = { readonly fromMs: number; readonly toMs: number };
 
 /** The last occurrence of a time of day (ms since midnight) within the span; undefined if there is none. */
 export const lastTimeOfDay = (
-  ofDayMs: number,
+  timeOfDayMs: number,
   { fromMs, toMs }: Span,
   zone: TimeZone,
 ): number | undefined => {
-  const todayMs = Math.floor(wallMs(toMs, zone) / DAY_MS) * DAY_MS + ofDayMs;
+  const todayMs = Math.floor(wallMs(toMs, zone) / DAY_MS) * DAY_MS + timeOfDayMs;
   // On a daylight saving change, a time of day occurs twice, or not at all.
   const offsets = [toMs, toMs - DAY_MS].map((atMs) => offsetAt(atMs, zone) * MINUTE_MS);
-  const found = [todayMs, todayMs - DAY_MS]
+  const occurrences = [todayMs, todayMs - DAY_MS]
     .flatMap((localMs) => offsets.map((ms) => localMs - ms).filter((atMs) => wallMs(atMs, zone) === localMs))
     .filter((atMs) => atMs >= fromMs && atMs <= toMs);
-  return found.length === 0 ? undefined : Math.max(...found);
+  return occurrences.length === 0 ? undefined : Math.max(...occurrences);
 };

@@ -13,21 +13,23 @@ export const wrapWords = (text: string, width: number): string[] => {
 
 /** Names and their texts side by side, indented by two, in at most 80 columns. */
 export const twoColumns = (rows: readonly (readonly [string, string])[]): string[] => {
-  const first = Math.max(0, ...rows.map(([name]) => name.length));
+  const nameWidth = Math.max(0, ...rows.map(([name]) => name.length));
   return rows.flatMap(([name, text]) =>
-    wrapWords(text, 76 - first).map(
-      (line, index) => `  ${(index === 0 ? name : '').padEnd(first + 2)}${line}`,
+    wrapWords(text, 76 - nameWidth).map(
+      (line, index) => `  ${(index === 0 ? name : '').padEnd(nameWidth + 2)}${line}`,
     ),
   );
 };
 
-export const alignColumns = (rows: readonly (readonly string[])[], between = '  '): readonly string[] => {
+export const alignColumns = (rows: readonly (readonly string[])[], separator = '  '): readonly string[] => {
   const widths =
-    rows[0]?.map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0)) ?? [];
+    rows[0]?.map((_, index) =>
+      rows.reduce((maxWidth, row) => Math.max(maxWidth, row[index]?.length ?? 0), 0),
+    ) ?? [];
   return rows.map((row) =>
     row
       .map((cell, index) => cell.padEnd(widths[index] ?? 0))
-      .join(between)
+      .join(separator)
       .trimEnd(),
   );
 };

@@ -13,17 +13,17 @@ export type Hit<Item> = {
 type Word = { readonly text: string; readonly start: number };
 type Match = { readonly score: number; readonly at: readonly number[] };
 
-const EXACT = 1;
-const PREFIX = 0.9;
+const EXACT_SCORE = 1;
+const PREFIX_SCORE = 0.9;
 /** At the start of a part of the word, after `-`, `_`, `.` or `(`. */
-const PART = 0.8;
-const INITIALS = 0.7;
-const INSIDE = 0.6;
-const SCATTERED = 0.4;
+const PART_SCORE = 0.8;
+const INITIALS_SCORE = 0.7;
+const SUBSTRING_SCORE = 0.6;
+const SCATTERED_SCORE = 0.4;
 /** Bonus for a match at the end of a word: "n2" finds node02 before node020. */
-const TO_THE_END = 0.05;
+const WORD_END_BONUS = 0.05;
 /** Bonus when the text has no words other than the typed ones. */
-const WHOLE = 0.3;
+const ALL_WORDS_BONUS = 0.3;
 
 const wordsOf = (text: string): readonly Word[] =>
   [...text.matchAll(/\S+/gu)].map((match) => ({ text: match[0], start: match.index }));
@@ -35,58 +35,71 @@ const isPartStart = (word: string, index: number): boolean =>
   index === 0 || /[-_.(]/u.test(word[index - 1] ?? '');
 
 /** Finds the letters in order; the first one must begin a part of the word. */
-const scattered = (term: string, word: string): readonly number[] | undefined => {
+const scatteredIndexes = (term: string, word: string): readonly number[] | undefined => {
   for (let start = 0; start < word.length; start += 1) {
     if (word[start] !== term[0] || !isPartStart(word, start)) continue;
-    const at = [start];
+    const positions = [start];
     for (const letter of term.slice(1)) {
-      const next = word.indexOf(letter, (at.at(-1) ?? 0) + 1);
+      const next = word.indexOf(letter, (positions.at(-1) ?? 0) + 1);
       if (next < 0) break;
-      at.push(next);
+      positions.push(next);
     }
-    if (at.length === term.length) return at;
+    if (positions.length === term.length) return positions;
   }
   return undefined;
 };
 
-const inWord = (term: string, { text, start }: Word): Match | undefined => {
-  const whole = text.indexOf(term);
-  const at = whole < 0 ? scattered(term, text) : range(whole, term.length);
-  if (at === undefined) return undefined;
-  const part = range(0, text.length).find(
+/** Scores a term that is known to match the word in some way. */
+const baseScore = (term: string, word: string, beginsPart: boolean): number => {
+  if (word === term) return EXACT_SCORE;
+  if (word.startsWith(term)) return PREFIX_SCORE;
+  if (beginsPart) return PART_SCORE;
+  return word.includes(term) ? SUBSTRING_SCORE : SCATTERED_SCORE;
+};
+
+const matchWord = (term: string, { text, start }: Word): Match | undefined => {
+  const substringIndex = text.indexOf(term);
+  const positions = substringIndex < 0 ? scatteredIndexes(term, text) : range(substringIndex, term.length);
+  if (positions === undefined) return undefined;
+  const partIndex = range(0, text.length).find(
     (index) => isPartStart(text, index) && text.startsWith(term, index),
   );
-  const kind =
-    text === term ? EXACT : whole === 0 ? PREFIX : part !== undefined ? PART : whole > 0 ? INSIDE : SCATTERED;
-  const places = part !== undefined ? range(part, term.length) : at;
-  const score = kind + (places.at(-1) === text.length - 1 ? TO_THE_END : 0);
-  return { score, at: places.map((index) => start + index) };
+  const matchScore = baseScore(term, text, partIndex !== undefined);
+  const indexes = partIndex !== undefined ? range(partIndex, term.length) : positions;
+  const score = matchScore + (indexes.at(-1) === text.length - 1 ? WORD_END_BONUS : 0);
+  return { score, at: indexes.map((index) => start + index) };
 };
 
 /** "fb" finds "first boot". */
-const asInitials = (term: string, words: readonly Word[]): Match | undefined => {
+const matchInitials = (term: string, words: readonly Word[]): Match | undefined => {
   if (term.length < 2) return undefined;
   const initials = words.map(({ text }) => text[0] ?? '').join('');
-  const from = initials.indexOf(term);
-  if (from < 0) return undefined;
-  return { score: INITIALS, at: words.slice(from, from + term.length).map(({ start }) => start) };
+  const firstWordIndex = initials.indexOf(term);
+  if (firstWordIndex < 0) return undefined;
+  return {
+    score: INITIALS_SCORE,
+    at: words.slice(firstWordIndex, firstWordIndex + term.length).map(({ start }) => start),
+  };
 };
 
-const better = (one: Match | undefined, other: Match | undefined): Match | undefined =>
-  one === undefined || (other !== undefined && other.score > one.score) ? other : one;
+const betterMatch = (a: Match | undefined, b: Match | undefined): Match | undefined =>
+  a === undefined || (b !== undefined && b.score > a.score) ? b : a;
 
-const inText = (terms: readonly string[], text: string): Match | undefined => {
+const matchText = (terms: readonly string[], text: string): Match | undefined => {
   const words = wordsOf(text);
-  const at = new Set<number>();
+  const positions = new Set<number>();
   let score = 0;
   for (const term of terms) {
-    const best = words.map((word) => inWord(term, word)).reduce(better, asInitials(term, words));
+    const best = words.map((word) => matchWord(term, word)).reduce(betterMatch, matchInitials(term, words));
     if (best === undefined) return undefined;
     score += best.score / terms.length;
-    for (const index of best.at) at.add(index);
+    for (const index of best.at) positions.add(index);
   }
-  const isWhole = words.every(({ text: word }) => terms.includes(word));
-  return { score: score + (isWhole ? WHOLE : 0), at: [...at].toSorted((one, other) => one - other) };
+  const coversAllWords = words.every(({ text: word }) => terms.includes(word));
+  return {
+    score: score + (coversAllWords ? ALL_WORDS_BONUS : 0),
+    at: [...positions].toSorted((a, b) => a - b),
+  };
 };
 
 /**
@@ -107,8 +120,8 @@ export const search = <Item>(
   if (terms.length === 0) return items.map((item) => ({ item, at: [] }));
   return items
     .flatMap((item) => {
-      const found = inText(terms, textOf(item).toLowerCase());
-      return found === undefined ? [] : [{ item, at: found.at, score: found.score * weight(item) }];
+      const match = matchText(terms, textOf(item).toLowerCase());
+      return match === undefined ? [] : [{ item, at: match.at, score: match.score * weight(item) }];
     })
-    .toSorted((one, other) => other.score - one.score);
+    .toSorted((a, b) => b.score - a.score);
 };

@@ -9,7 +9,7 @@ const NUMBERED = /^(?<before>.*?)(?<digits>\d{1,15})(?<after>\D*)$/u;
 /** "062-065,118". Numbers form a range only if expanding it would restore their leading zeros. */
 const rangesText = (numbers: readonly string[]): string => {
   const runs: { readonly first: string; last: string }[] = [];
-  for (const digits of numbers.toSorted((one, other) => Number(one) - Number(other))) {
+  for (const digits of numbers.toSorted((a, b) => Number(a) - Number(b))) {
     const run = runs.at(-1);
     if (run && digits === String(Number(run.last) + 1).padStart(run.first.length, '0')) run.last = digits;
     else runs.push({ first: digits, last: digits });
@@ -48,10 +48,10 @@ export const onNodes = (nodes: readonly NodeName[], total: number): string => {
 /** "node02, node03"; from four on "node[062-065]" or, where that is longer, "ash, birch, cedar +14". */
 export const listNodes = (nodes: readonly NodeName[]): string => {
   if (nodes.length <= 3) return nodes.join(', ');
-  const listed =
+  const plainList =
     nodes.length === 4 ? nodes.join(', ') : `${nodes.slice(0, 3).join(', ')} +${nodes.length - 3}`;
   const ranges = nodeRanges(nodes);
-  return ranges.length <= listed.length ? ranges : listed;
+  return ranges.length <= plainList.length ? ranges : plainList;
 };
 
 /** "iam, flaredb, novanet"; from four on "iam, flaredb +2". */

@@ -34,13 +34,15 @@ const countOf = (text: string, pattern: RegExp): number => text.match(pattern)?.
 
 const isRandom = (text: string): boolean => {
   if (text.length < TOKEN_CHARS || PUBLIC_FORMAT.test(text)) return false;
-  const mixed = text
+  const mixedCaseText = text
     .split(/[+/=_-]/u)
     .filter(hasMixedCase)
     .join('');
-  if (mixed.length < MIXED_CHARS) return false;
-  const capitalsShare = countOf(mixed, /[A-Z]/gu) / countOf(mixed, /[A-Za-z]/gu);
-  return capitalsShare >= CAPITALS_SHARE && mixed.length / countOf(mixed, WORD) < MEAN_WORD_CHARS;
+  if (mixedCaseText.length < MIXED_CHARS) return false;
+  const capitalsShare = countOf(mixedCaseText, /[A-Z]/gu) / countOf(mixedCaseText, /[A-Za-z]/gu);
+  return (
+    capitalsShare >= CAPITALS_SHARE && mixedCaseText.length / countOf(mixedCaseText, WORD) < MEAN_WORD_CHARS
+  );
 };
 
 /** Masks the random parts, and keeps the host name and the words of a path around them. */
@@ -51,8 +53,8 @@ const maskParts = (candidate: string): string =>
     .join('');
 
 export const redactRandom = (text: string): string =>
-  text.replace(CANDIDATE, (candidate, at: number) => {
+  text.replace(CANDIDATE, (candidate, offset: number) => {
     if (!hasMixedCase(candidate) || SYSTEM_FOLDER.test(candidate)) return candidate;
-    const isPublic = PUBLIC_LABEL.test(text.slice(Math.max(0, at - LABEL_CHARS), at));
+    const isPublic = PUBLIC_LABEL.test(text.slice(Math.max(0, offset - LABEL_CHARS), offset));
     return isPublic ? candidate : maskParts(candidate);
   });

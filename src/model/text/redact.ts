@@ -69,13 +69,16 @@ const FORMATS: Rules = {
 
 const BY_POSITION = [URLS, HEADERS, COMMANDS, SQL, FORMATS];
 
+/** The `@` that marks a URL's password may lie this far beyond the part that the caller keeps. */
+const LOOKAHEAD_CHARS = 4096;
+
 const applyRules = (text: string, { hint, patterns }: Rules): string =>
-  hint.test(text) ? patterns.reduce((rest, pattern) => rest.replace(pattern, '$1***'), text) : text;
+  hint.test(text) ? patterns.reduce((redacted, pattern) => redacted.replace(pattern, '$1***'), text) : text;
 
 /** Like `redact`, but keeps a random value that has no name. Use it for a value that is compared, such as a leader's ID. */
 export const redactByContext = (text: string, keptChars: number): string =>
-  redactNamed(BY_POSITION.reduce(applyRules, text.slice(0, keptChars + 4096)));
+  redactNamed(BY_POSITION.reduce(applyRules, text.slice(0, keptChars + LOOKAHEAD_CHARS)));
 
-/** Redacts and truncates to `keptChars` + 4096: the `@` that marks a URL's password may lie beyond the caller's cut. */
+/** Redacts the text, and truncates it to `keptChars` plus `LOOKAHEAD_CHARS`. */
 export const redact = (text: string, keptChars: number): string =>
   redactRandom(redactByContext(text, keptChars));

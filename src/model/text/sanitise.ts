@@ -24,9 +24,9 @@ const CONTROL_BUT_LINES = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/gu;
 
 /** The replacement for removed sequences: visible, one column wide, harmless. */
 const PLACEHOLDER = '\u00b7';
-const CUT_MARK = '…';
+const ELLIPSIS = '…';
 
-const strip = (text: string, maxChars: number): string =>
+const stripEscapes = (text: string, maxChars: number): string =>
   text
     // Cut first (with room for what is stripped), so that a huge text costs no more than a small one.
     .slice(0, maxChars * 4)
@@ -37,21 +37,21 @@ const strip = (text: string, maxChars: number): string =>
     .replace(INVISIBLE, PLACEHOLDER)
     .replace(LONE_SURROGATE, '\ufffd');
 
-const cut = (text: string, maxChars: number): string =>
+const truncate = (text: string, maxChars: number): string =>
   text.length <= maxChars
     ? text
-    : `${text.slice(0, Math.max(0, maxChars - 1)).replace(LONE_SURROGATE, '')}${CUT_MARK}`;
+    : `${text.slice(0, Math.max(0, maxChars - 1)).replace(LONE_SURROGATE, '')}${ELLIPSIS}`;
 
 /** One line: every control character, line break and tab becomes visible or a space; at most `maxChars` characters. */
 export const sanitiseLine = (text: string, maxChars = 400): string => {
-  const line = strip(text, maxChars).replace(/[\t\r\n\v\f\u0085]+/gu, ' ');
-  return cut(line.replace(CONTROL_BUT_LINES, PLACEHOLDER).trim(), maxChars);
+  const line = stripEscapes(text, maxChars).replace(/[\t\r\n\v\f\u0085]+/gu, ' ');
+  return truncate(line.replace(CONTROL_BUT_LINES, PLACEHOLDER).trim(), maxChars);
 };
 
 /** Several lines: line feeds stay, CRLF becomes LF, tabs become two spaces; at most `maxChars` characters. */
 export const sanitiseBlock = (text: string, maxChars = 4096): string => {
-  const lines = strip(text, maxChars).replace(/\r\n?/gu, '\n').replace(/\t/gu, '  ');
-  return cut(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
+  const lines = stripEscapes(text, maxChars).replace(/\r\n?/gu, '\n').replace(/\t/gu, '  ');
+  return truncate(lines.replace(CONTROL_BUT_LINES, PLACEHOLDER), maxChars);
 };
 
 /** Like `sanitiseLine`, and redacts credentials. Use it for the output of programs on a node, such as a log line. */

@@ -2,7 +2,7 @@
 import { SYSTEM_FOLDER } from './random-tokens.ts';
 
 const KEY_KINDS = 'api|access|secret|private|encryption|signing|master|account|preshared|licen[cs]e|auth';
-const WORDS = [
+const SECRET_KEYWORDS = [
   'pass(?:word|wd|phrase)|(?:[_.&?-]|store|key|require)pass|pwd|secret|token',
   String.raw`\bpw(?==)|\b(?:pass|credentials?)(?=["']: ?["'])`,
   `(?:${KEY_KINDS})[_.-]?key`,
@@ -10,7 +10,7 @@ const WORDS = [
 ].join('|');
 /** Only these endings leave the name that of a secret. `password_file` and `token_ttl` name something else. */
 const ENDINGS = String.raw`key|base|base64|hash|value|string|old|new|confirm(?:ation)?|\d{1,2}`;
-const NAME = `(?:${WORDS})(?:[_.-]?(?:${ENDINGS})){0,2}`;
+const SECRET_NAME = `(?:${SECRET_KEYWORDS})(?:[_.-]?(?:${ENDINGS})){0,2}`;
 const HINT = /pass|pw|secret|token|key|auth|-encrypt|sig(?:nature)?=|credential|_(?:cookie|salt|psk)/iu;
 
 const QUOTE = String.raw`\\?["']`;
@@ -24,8 +24,8 @@ const IN_PAIR = String.raw`(?<=\(["'][\w.-]{1,60})["'], ?(?=["'])|${QUOTE},? ?(?
 const VALUE = String.raw`(\\"|["'])((?:(?!\3)(?:\\.|.))*)|((?:(?![&;,]\w{1,40}=)[^\s"'])+)`;
 
 /** Each pattern captures the name, the separator, the opening quote, a quoted value and a bare value. */
-const NAMED = [
-  new RegExp(`(${NAME})(${IN_PAIR}|${ASSIGNMENT}|${AFTER_OPTION})(?:${VALUE})`, 'giu'),
+const NAMED_VALUE_PATTERNS = [
+  new RegExp(`(${SECRET_NAME})(${IN_PAIR}|${ASSIGNMENT}|${AFTER_OPTION})(?:${VALUE})`, 'giu'),
   // An environment variable may have any ending, unless the ending names a setting.
   new RegExp(
     String.raw`((?<![A-Za-z])(?:(?:PASSWORD|SECRET|TOKEN)_[A-Z\d_]{1,30}|(?<=_)(?:KEY|AUTH|COOKIE|CREDENTIALS?|SALT|PSK)))(?<!(?:PUBLIC|PUB|CACHE|PRIMARY|ROUTING|SORT)_KEY|_(?:FILE|PATH|DIR|URL|URI|ENDPOINT|NAME|TYPE|MODE|METHOD|HEADER|TTL|TIMEOUT|LIFETIME|EXPIRY|LENGTH|LIMIT|COUNT|SIZE|SECONDS|DAYS|BACKEND))(=)(?:${VALUE})`,
@@ -37,7 +37,10 @@ const NAMED = [
     'gmu',
   ),
   // An XML element. The closing tag distinguishes it from a placeholder in a usage text.
-  new RegExp(String.raw`(${NAME})((?<=<[\w:.-]{1,60})(?: [^<>]{1,200})?>)()()([^<\n]{1,512})(?=</)`, 'giu'),
+  new RegExp(
+    String.raw`(${SECRET_NAME})((?<=<[\w:.-]{1,60})(?: [^<>]{1,200})?>)()()([^<\n]{1,512})(?=</)`,
+    'giu',
+  ),
 ];
 
 /** A state, an empty value, or a word of a sentence about an option: "the --password argument is required". */
@@ -63,16 +66,16 @@ const isSecret = (value: string): boolean =>
   !(NO_SECRET.test(value) || NO_VALUE.test(value) || SYSTEM_FOLDER.test(value));
 
 const maskValues = (text: string, pattern: RegExp): string =>
-  text.replace(pattern, (all, name, separator, quote = '', quoted, bare, at) => {
-    const isAssigned = ![PROSE, ERROR, SWITCH].some((other) => matchesAt(other, text, at));
-    return isAssigned && isSecret(bare ?? quoted) ? `${name}${separator}${quote}***` : all;
+  text.replace(pattern, (match, name, separator, quote = '', quoted, bare, offset) => {
+    const isAssigned = ![PROSE, ERROR, SWITCH].some((exception) => matchesAt(exception, text, offset));
+    return isAssigned && isSecret(bare ?? quoted) ? `${name}${separator}${quote}***` : match;
   });
 
 export const redactNamed = (text: string): string =>
-  HINT.test(text) ? NAMED.reduce(maskValues, text) : text;
+  HINT.test(text) ? NAMED_VALUE_PATTERNS.reduce(maskValues, text) : text;
 
-const FIELD_NAME = new RegExp(`${NAME}$`, 'iu');
+const FIELD_NAME = new RegExp(`${SECRET_NAME}$`, 'iu');
 
-/** Whether a field of a parsed document holds a secret, judged by its name. */
+/** Whether a field of a parsed document holds a secret, evaluated by its name. */
 export const isSecretField = (name: string, value: string): boolean =>
   FIELD_NAME.test(name) && isSecret(value);

@@ -14,7 +14,7 @@ export const shellQuote = (word: string): string =>
   SAFE_WORD.test(word) ? word : `'${word.replaceAll('\0', '').replaceAll("'", `'\\''`)}'`;
 
 /** Builds a command line for the remote shell from unquoted words. */
-export const remoteCommand = (words: readonly string[]): string => words.map(shellQuote).join(' ');
+export const remoteCommand = (argv: readonly string[]): string => argv.map(shellQuote).join(' ');
 
 /** The start of a command of plasmatop that works on a cluster. A request for help needs no cluster. */
 const CLUSTER_COMMAND =
@@ -41,18 +41,18 @@ export type SshLineSettings = {
 type SshRoute = { readonly name: string; readonly ssh?: string; readonly sshOptions?: readonly string[] };
 
 /**
- * The command that an operator types on the jump host to run `words` on a node as the console does. It leaves out
+ * The command that an operator types on the jump host to run `argv` on a node as the console does. It leaves out
  * settings that only the console needs (its sockets, its timeouts). The words are quoted for the node's shell and, if
  * needed, again for the local shell.
  */
 export const sshCommandLine = (
   { name, ssh: target = name, sshOptions = [] }: SshRoute,
-  words: readonly string[],
+  argv: readonly string[],
   { configFile, user, options = [], hasTerminal = false }: SshLineSettings = {},
 ): string => {
-  const remote = remoteCommand(words);
-  if (target === THIS_HOST) return words.length === 0 ? 'sh -c ' : remote;
-  const local = [
+  const remoteLine = remoteCommand(argv);
+  if (target === THIS_HOST) return argv.length === 0 ? 'sh -c ' : remoteLine;
+  const localArgv = [
     'ssh',
     ...(configFile === undefined ? [] : ['-F', configFile]),
     ...(user === undefined ? [] : ['-l', user]),
@@ -61,8 +61,8 @@ export const sshCommandLine = (
     target,
     '--',
   ];
-  const bare = words.every((word) => SAFE_WORD.test(word));
-  return `${local.map(shellQuote).join(' ')} ${bare ? remote : shellQuote(remote)}`;
+  const needsNoQuotes = argv.every((word) => SAFE_WORD.test(word));
+  return `${localArgv.map(shellQuote).join(' ')} ${needsNoQuotes ? remoteLine : shellQuote(remoteLine)}`;
 };
 
 /** Wraps the command in timeout(1), so that the node sends it SIGKILL after `seconds`. */

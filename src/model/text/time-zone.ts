@@ -17,8 +17,8 @@ export const offsetAt = (atMs: number, timeZone: TimeZone): number => {
   };
   zones.set(timeZone, zone);
   const quarter = Math.floor(atMs / QUARTER_MS);
-  const known = zone.offsets.get(quarter);
-  if (known !== undefined) return known;
+  const cachedOffset = zone.offsets.get(quarter);
+  if (cachedOffset !== undefined) return cachedOffset;
   // A damaged recording may contain any time, and must still be displayed.
   const date = new Date(atMs);
   const text = Number.isNaN(date.getTime()) ? '' : zone.format.format(date);

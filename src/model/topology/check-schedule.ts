@@ -1,9 +1,12 @@
-/** Computes the schedule of a check: its own settings where it has them, else the common ones. */
+/**
+ * Computes the schedule of a health check: its own settings where it has them, else the common ones. `fall` is the
+ * number of failures in a row after which a check counts as failing. A stable node is polled less often.
+ */
 import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
 import type { CheckId, CheckTarget } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
-/** The interval of secondary polls on a calm node, ms. With the confirming polls, a fault shows within 30 s. */
+/** The interval of secondary polls on a stable node, ms. With the confirming polls, a fault shows within 30 s. */
 export const CALM_INTERVAL_MS = 14_000;
 /** The same for a poll whose first answer proves a fault, such as a full disk. */
 export const RARE_INTERVAL_MS = 22_000;
@@ -28,7 +31,9 @@ export const signalsEveryMs = ({ checks }: Pick<Service, 'checks'>, { intervalMs
 
 /** The shortest poll interval in the cluster, ms. `ssh` is true if systemd snapshots are taken as well. */
 export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {
-  const intervals = services.flatMap((one) => (one.checks.length > 0 ? signalsEveryMs(one, common) : []));
+  const intervals = services.flatMap((service) =>
+    service.checks.length > 0 ? signalsEveryMs(service, common) : [],
+  );
   return Math.min(...intervals, ssh || intervals.length === 0 ? common.intervalMs : Infinity);
 };
 
@@ -39,7 +44,7 @@ export const slowestMs = (
   { intervalMs }: CheckSchedule,
 ): number =>
   checks.reduce(
-    (mostMs, { id }) => Math.max(mostMs, facts.checks.get(id)?.target.spec.intervalMs ?? intervalMs),
+    (maxMs, { id }) => Math.max(maxMs, facts.checks.get(id)?.target.spec.intervalMs ?? intervalMs),
     checks.length === 0 ? intervalMs : 0,
   );
 
@@ -66,7 +71,9 @@ export const stableMs = (
   common: CheckSchedule,
   services: readonly ServiceName[],
 ): number => {
-  const checks = topology.services.flatMap((one) => (services.includes(one.name) ? one.checks : []));
+  const checks = topology.services.flatMap((service) =>
+    services.includes(service.name) ? service.checks : [],
+  );
   const schedules = checks.length === 0 ? [common] : checks.map((spec) => scheduleOf(spec, common));
   return Math.max(
     ...schedules.map(

@@ -1,4 +1,4 @@
-/** Orders the services of a topology for judging, so that every cause is judged before its symptoms. */
+/** Orders the services of a topology for evaluation, so that every cause is evaluated before its symptoms. */
 
 import { fieldsOf } from '../checks/kinds.ts';
 import type { Service, ServiceName, Topology } from '../topology.ts';
@@ -22,7 +22,7 @@ export type DependencyOrder = {
 };
 
 /** The services whose connection state this service reports in its health answers. */
-const linkedServices = (service: Service): ServiceName[] =>
+const connectedServices = (service: Service): ServiceName[] =>
   service.checks
     .flatMap(fieldsOf)
     .flatMap((field) => (field.role === 'link' && field.service !== undefined ? [field.service] : []));
@@ -33,30 +33,33 @@ const linkedServices = (service: Service): ServiceName[] =>
  */
 export const dependencyOrderOf = (topology: Topology, entries: readonly Service[]): DependencyOrder[] => {
   const services = new Map(topology.services.map((service) => [service.name, service]));
-  const alike = servicesAlike(topology);
+  const sharingUnit = servicesAlike(topology);
   const ordered = new Map<ServiceName, DependencyOrder>();
-  const entered = new Set<ServiceName>();
+  const visited = new Set<ServiceName>();
   const visit = (name: ServiceName): void => {
     const service = services.get(name);
-    if (service === undefined || entered.has(name)) return;
-    entered.add(name);
-    const hard = dependenciesOf(topology, name).filter(isHard);
-    for (const other of [...hard.map((dependency) => dependency.service), ...linkedServices(service)])
+    if (service === undefined || visited.has(name)) return;
+    visited.add(name);
+    const hardDependencies = dependenciesOf(topology, name).filter(isHard);
+    for (const other of [
+      ...hardDependencies.map((dependency) => dependency.service),
+      ...connectedServices(service),
+    ])
       visit(other);
     service.mayNeed?.forEach(visit);
-    const named = (kind: Dependency['by']) =>
-      hard.flatMap((dependency) => (dependency.by === kind ? dependency.service : []));
-    const { vital, helpful } = needsOf(topology, { needs: named('needs') });
-    const requires = named('requires');
-    const onlyHere = new Set(requires.filter((other) => alike.has(other)));
-    const guessed = needsOf(topology, { needs: service.mayNeed ?? [] });
+    const hardDependenciesBy = (kind: Dependency['by']) =>
+      hardDependencies.flatMap((dependency) => (dependency.by === kind ? dependency.service : []));
+    const { vital, helpful } = needsOf(topology, { needs: hardDependenciesBy('needs') });
+    const requires = hardDependenciesBy('requires');
+    const onlyHere = new Set(requires.filter((other) => sharingUnit.has(other)));
+    const guessedNeeds = needsOf(topology, { needs: service.mayNeed ?? [] });
     ordered.set(name, {
       service,
       requires,
       onlyHere,
       needs: vital,
-      guesses: guessed.vital,
-      helpful: [...helpful, ...guessed.helpful],
+      guesses: guessedNeeds.vital,
+      helpful: [...helpful, ...guessedNeeds.helpful],
       isFound: topology.isFound === true,
     });
   };

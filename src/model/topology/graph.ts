@@ -96,10 +96,13 @@ export const serviceTitle = (topology: Topology, name: ServiceName): string =>
   serviceByName(topology, name)?.title ?? name;
 
 /** `starts`, and everything that `next` leads to from them, directly or through others; nearest first. */
-export const closure = <T>(starts: Iterable<T>, next: (one: T) => Iterable<T>): T[] => {
-  const found = new Set(starts);
-  for (const one of found) for (const other of next(one)) found.add(other);
-  return [...found];
+export const closure = <T>(starts: Iterable<T>, next: (item: T) => Iterable<T>): T[] => {
+  const visited = new Set(starts);
+  // The iterator of a set also yields the items that are added meanwhile.
+  for (const item of visited) {
+    for (const successor of next(item)) visited.add(successor);
+  }
+  return [...visited];
 };
 
 /** The units that `unit` starts after: by its own After=, or by the Before= of a first-boot step. */
@@ -113,49 +116,50 @@ export const requirementsOf = (topology: Topology, unit: UnitName): readonly Uni
 
 /**
  * Every unit that systemd stops and restarts together with `unit`, because it requires it directly or through others:
- * nearest first, services before first-boot steps at the same distance. `unit` itself is not included. `isThere`:
+ * nearest first, services before first-boot steps at the same distance. `unit` itself is not included. `exists`:
  * whether the node has a unit; a missing one passes nothing on to its dependents.
  */
 export const requiredBy = (
   topology: Topology,
   unit: UnitName,
-  isThere: (unit: UnitName) => boolean = () => true,
+  exists: (unit: UnitName) => boolean = () => true,
 ): UnitName[] => {
   // One unit of a service may require another one of it.
-  const units = [...topology.services, ...topology.firstBoot.steps].flatMap((of) =>
-    unitNames(of).map((name) => ({ name, requires: of.requires })),
+  const units = [...topology.services, ...topology.firstBoot.steps].flatMap((owner) =>
+    unitNames(owner).map((name) => ({ name, requires: owner.requires })),
   );
-  const found = new Set([unit]);
-  for (let front = [unit]; front.length > 0; ) {
-    const isInFront = (required: UnitName): boolean => front.some((other) => fits(other, required));
-    front = units
-      .filter(({ name, requires }) => !found.has(name) && isThere(name) && requires.some(isInFront))
+  const visited = new Set([unit]);
+  let frontier = [unit];
+  while (frontier.length > 0) {
+    const isInFrontier = (required: UnitName): boolean => frontier.some((other) => fits(other, required));
+    frontier = units
+      .filter(({ name, requires }) => !visited.has(name) && exists(name) && requires.some(isInFrontier))
       .map(({ name }) => name);
-    for (const name of front) found.add(name);
+    for (const name of frontier) visited.add(name);
   }
-  return [...found].slice(1);
+  return [...visited].slice(1);
 };
 
 /** The services that this one depends on, hard ones first; an unknown name has none. */
 export const dependenciesOf = (topology: Topology, name: ServiceName): Dependency[] => {
   const service = serviceByName(topology, name);
   if (service === undefined) return [];
-  const found = new Map<ServiceName, Dependency>();
+  const dependencies = new Map<ServiceName, Dependency>();
   const add = (names: readonly ServiceName[], by: Dependency['by']): void => {
     for (const other of names)
-      if (other !== name && !found.has(other)) found.set(other, { service: other, by });
+      if (other !== name && !dependencies.has(other)) dependencies.set(other, { service: other, by });
   };
   // Several services may have the unit: which of them is meant depends on the node.
-  const named = (units: readonly UnitName[]) =>
+  const servicesOwning = (units: readonly UnitName[]) =>
     units
       .filter((unit) => !hasUnit(service, unit))
-      .flatMap((unit) => topology.services.filter((one) => hasUnit(one, unit)))
-      .map((one) => one.name);
-  add(named(service.requires), 'requires');
+      .flatMap((unit) => topology.services.filter((candidate) => hasUnit(candidate, unit)))
+      .map((candidate) => candidate.name);
+  add(servicesOwning(service.requires), 'requires');
   add(service.needs, 'needs');
-  add(named(service.wants), 'wants');
+  add(servicesOwning(service.wants), 'wants');
   add(service.mayNeed ?? [], 'may need');
-  return [...found.values()];
+  return [...dependencies.values()];
 };
 
 /** The services that depend on this one directly, in topology order. */
@@ -167,28 +171,33 @@ export const dependentsOf = (topology: Topology, name: ServiceName): Dependency[
 
 /** Every service that this one may call, directly or through others, nearest first, itself excluded. */
 export const allDependencies = (topology: Topology, name: ServiceName): ServiceName[] =>
-  closure([name], (one) => dependenciesOf(topology, one).map(({ service }) => service)).slice(1);
+  closure([name], (dependant) => dependenciesOf(topology, dependant).map(({ service }) => service)).slice(1);
 
 /**
  * Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself
  * excluded.
  */
 export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] =>
-  closure([name], (one) =>
-    dependenciesOf(topology, one)
+  closure([name], (dependant) =>
+    dependenciesOf(topology, dependant)
       .filter(isHard)
       .map(({ service }) => service),
   ).slice(1);
 
 /** Every service whose unit systemd starts only after this one's, directly or through others, itself excluded. */
 export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet<ServiceName> => {
-  const own = serviceByName(topology, name);
-  const found = closure(own === undefined ? [] : unitNames(own), (before) =>
-    topology.services.filter(({ after }) => after.some((unit) => fits(before, unit))).flatMap(unitNames),
+  const firstService = serviceByName(topology, name);
+  const laterUnits = closure(firstService === undefined ? [] : unitNames(firstService), (earlierUnit) =>
+    topology.services.filter(({ after }) => after.some((unit) => fits(earlierUnit, unit))).flatMap(unitNames),
   );
   return new Set(
     topology.services
-      .filter((service) => found.includes(service.unit) && own !== undefined && !hasUnit(own, service.unit))
+      .filter(
+        (service) =>
+          laterUnits.includes(service.unit) &&
+          firstService !== undefined &&
+          !hasUnit(firstService, service.unit),
+      )
       .map((service) => service.name),
   );
 };
@@ -218,9 +227,10 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     !placed.has(name) && dependenciesOf(topology, name).every((entry) => placed.has(entry.service));
   while (placed.size < names.length) {
     const ready = names.filter(isReady);
-    const forced = names.find((name) => !placed.has(name));
+    // If no service is ready, the remaining ones wait for a cycle, and the first of them is placed anyway.
+    const firstUnplaced = names.find((name) => !placed.has(name));
     if (ready.length > 0) ready.forEach(place);
-    else if (forced !== undefined) place(forced);
+    else if (firstUnplaced !== undefined) place(firstUnplaced);
     else break;
   }
 
@@ -237,7 +247,8 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
 export const isPortOnly = (service: Pick<Service, 'checks'> | undefined): boolean =>
   service !== undefined && service.checks.length > 0 && service.checks.every(({ kind }) => kind === 'tcp');
 
-export const checksOn = ({ checks }: Service, node: string) => checks.filter((one) => appliesTo(one, node));
+export const checksOn = ({ checks }: Service, node: string) =>
+  checks.filter((check) => appliesTo(check, node));
 
 const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTarget => {
   const instance = instanceId(service.name, node.name);
@@ -296,8 +307,8 @@ export const watchedUnits = (
 export const expectedMs = (topology: Topology, units: readonly UnitName[]): number => {
   const readyMs = new Map<UnitName, number>();
   const readyAt = (name: UnitName): number => {
-    const known = readyMs.get(name);
-    if (known !== undefined) return known;
+    const cachedMs = readyMs.get(name);
+    if (cachedMs !== undefined) return cachedMs;
     // Set before the dependencies are visited, so that a cycle ends.
     readyMs.set(name, 0);
     const unit = ownerOfUnit(topology, name);
@@ -311,6 +322,6 @@ export const expectedMs = (topology: Topology, units: readonly UnitName[]): numb
   return Math.max(0, ...units.map(readyAt));
 };
 
-/** The units of other accounts that hold a door on the node. Only their ports and their logs can be seen. */
+/** The units of other accounts that hold an entry point on the node. Only their ports and their logs can be seen. */
 export const foreignUnits = ({ doors = [] }: Topology, node: string): readonly UnitName[] =>
   doors.flatMap(({ holder, userUnit }) => (holder?.node === node ? (userUnit ?? []) : []));

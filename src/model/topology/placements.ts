@@ -1,4 +1,4 @@
-/** Indexes which service runs on which node, so that judging can use array indexes instead of names. */
+/** Indexes which service runs on which node, so that the evaluation can use array indexes instead of names. */
 import {
   type CheckId,
   checkId,
@@ -37,9 +37,9 @@ export type Placements = {
   readonly byNode: readonly (readonly Placement[])[];
 };
 
-const placesBy = new WeakMap<Inventory, { readonly topology: Topology; readonly places: Placements }>();
+const cache = new WeakMap<Inventory, { readonly topology: Topology; readonly places: Placements }>();
 
-const layOut = (topology: Topology, inventory: Inventory): Placements => {
+const buildPlacements = (topology: Topology, inventory: Inventory): Placements => {
   const all: Placement[] = [];
   const byService = new Map<ServiceName, ServicePlaces>();
   for (const service of topology.services) {
@@ -48,30 +48,34 @@ const layOut = (topology: Topology, inventory: Inventory): Placements => {
       if (!services.includes(service.name)) return undefined;
       const id = instanceId(service.name, node);
       const checks = checksOn(service, node).map((spec) => checkId(id, spec.id));
-      return places.push({ id, service, node, checks, index: all.length + places.length, at }) - 1;
+      const slot = places.length;
+      places.push({ id, service, node, checks, index: all.length + slot, at });
+      return slot;
     });
     all.push(...places);
     byService.set(service.name, { places, ids: places.map(({ id }) => id), slots });
   }
-  const onNode = Map.groupBy(all, ({ at }) => at);
+  const byNodeIndex = Map.groupBy(all, ({ at }) => at);
   const byNode = inventory.nodes.map(({ services }, at) => {
     const order = new Map(services.map((name, index) => [name, index]));
-    const here = onNode.get(at) ?? [];
-    return here.toSorted((a, b) => (order.get(a.service.name) ?? 0) - (order.get(b.service.name) ?? 0));
+    const nodePlacements = byNodeIndex.get(at) ?? [];
+    return nodePlacements.toSorted(
+      (a, b) => (order.get(a.service.name) ?? 0) - (order.get(b.service.name) ?? 0),
+    );
   });
   return { all, byService, byNode };
 };
 
 /** Returns the same object for the same topology and inventory. */
 export const placesOf = (topology: Topology, inventory: Inventory): Placements => {
-  const known = placesBy.get(inventory);
-  if (known?.topology === topology) return known.places;
-  const places = layOut(topology, inventory);
-  placesBy.set(inventory, { topology, places });
+  const cached = cache.get(inventory);
+  if (cached?.topology === topology) return cached.places;
+  const places = buildPlacements(topology, inventory);
+  cache.set(inventory, { topology, places });
   return places;
 };
 
-const NOWHERE: ServicePlaces = { places: [], ids: [], slots: [] };
+const NO_PLACEMENTS: ServicePlaces = { places: [], ids: [], slots: [] };
 
 export const placementsIn = ({ byService }: Placements, name: ServiceName): ServicePlaces =>
-  byService.get(name) ?? NOWHERE;
+  byService.get(name) ?? NO_PLACEMENTS;

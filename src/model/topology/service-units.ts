@@ -5,10 +5,10 @@ import type { Service, Step, UnitName } from '../topology.ts';
 import { unitIn } from '../unit.ts';
 
 /** A unit name, or a pattern for the instances of a template. */
-type Named = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
+type UnitOwner = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
 
 /** The text that may stand for the `*`. The names come from nodes and are used in commands. */
-const INSTANCE = /^[\w:.@\\-]{1,200}$/u;
+const INSTANCE_NAME = /^[\w:.@\\-]{1,200}$/u;
 
 export const isPattern = (name: UnitName): boolean => name.includes('*');
 
@@ -17,23 +17,23 @@ export const fits = (pattern: UnitName, unit: UnitName): boolean => {
   if (pattern === unit) return true;
   const star = pattern.indexOf('*');
   if (star === -1) return false;
-  const [before, after] = [pattern.slice(0, star), pattern.slice(star + 1)];
+  const [prefix, suffix] = [pattern.slice(0, star), pattern.slice(star + 1)];
   return (
     unit.length >= pattern.length &&
-    unit.startsWith(before) &&
-    unit.endsWith(after) &&
-    INSTANCE.test(unit.slice(before.length, unit.length - after.length))
+    unit.startsWith(prefix) &&
+    unit.endsWith(suffix) &&
+    INSTANCE_NAME.test(unit.slice(prefix.length, unit.length - suffix.length))
   );
 };
 
 /** The unit names and patterns of a service, unexpanded. */
-export const unitNames = ({ unit, moreUnits = [] }: Named): readonly UnitName[] => [unit, ...moreUnits];
+export const unitNames = ({ unit, moreUnits = [] }: UnitOwner): readonly UnitName[] => [unit, ...moreUnits];
 
-export const hasUnit = ({ unit, moreUnits }: Named, name: UnitName): boolean =>
+export const hasUnit = ({ unit, moreUnits }: UnitOwner, name: UnitName): boolean =>
   fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
 
 /** Whether the service may consist of more than one unit on a node. */
-export const hasSeveralUnits = ({ unit, moreUnits }: Named): boolean =>
+export const hasSeveralUnits = ({ unit, moreUnits }: UnitOwner): boolean =>
   moreUnits !== undefined || isPattern(unit);
 
 /** A set of unit names whose `has` also matches patterns. */
@@ -56,10 +56,10 @@ export const unitsThere = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitName[] => {
   if (!names.some(isPattern)) return names;
-  const known = (snapshot?.units ?? []).map(({ unit }) => unit);
+  const nodeUnits = (snapshot?.units ?? []).map(({ unit }) => unit);
   const expanded = names.flatMap((name) => {
-    const found = isPattern(name) ? known.filter((unit) => fits(name, unit)) : [];
-    return found.length === 0 ? [name] : found.toSorted(byUnitName);
+    const matches = isPattern(name) ? nodeUnits.filter((unit) => fits(name, unit)) : [];
+    return matches.length === 0 ? [name] : matches.toSorted(byUnitName);
   });
   return [...new Set(expanded)];
 };
@@ -72,14 +72,15 @@ export const unitsOf = (
   unitsThere(unitNames(service), snapshot).flatMap((name) => unitIn(snapshot, name) ?? []);
 
 /** Marks the units of the account's own systemd (`systemctl --user`). systemd allows no slash in names. */
-const PREFIX = 'user/';
+const USER_UNIT_PREFIX = 'user/';
 
-export const isUserUnit = (name: UnitName): boolean => name.startsWith(PREFIX);
+export const isUserUnit = (name: UnitName): boolean => name.startsWith(USER_UNIT_PREFIX);
 
-export const userUnit = (name: string): UnitName => `${PREFIX}${name}`;
+export const userUnit = (name: string): UnitName => `${USER_UNIT_PREFIX}${name}`;
 
 /** The unit's name without the `user/` prefix, as systemd knows it. */
-export const systemdName = (name: UnitName): string => (isUserUnit(name) ? name.slice(PREFIX.length) : name);
+export const systemdName = (name: UnitName): string =>
+  isUserUnit(name) ? name.slice(USER_UNIT_PREFIX.length) : name;
 
 /** "systemctl --user enable syncthing.service", for an operator. */
 export const systemctlText = (verb: string, unit: UnitName): string =>

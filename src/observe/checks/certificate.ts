@@ -8,19 +8,19 @@ import { type ProbeFailure, probeFailure } from './failure.ts';
 
 const NAME_CHARS = 200;
 const NAMES_KEPT = 16;
-const NAMES_SHOWN = 3;
+const NAMES_DISPLAYED = 3;
 
 /** `CN=node01, O=Plasma`: common name first, the rest in the certificate's order. */
-const nameOf = (name: PeerCertificate['subject'] | undefined): string => {
+const distinguishedName = (name: PeerCertificate['subject'] | undefined): string => {
   const parts = Object.entries(name ?? {}).flatMap(([key, value]) =>
-    [value].flat().map((one) => `${key}=${String(one)}`),
+    [value].flat().map((item) => `${key}=${String(item)}`),
   );
   parts.sort((left, right) => Number(right.startsWith('CN=')) - Number(left.startsWith('CN=')));
   return sanitiseLine(parts.join(', '), NAME_CHARS);
 };
 
 /** Extracts the names from `DNS:node01, IP Address:10.0.0.1`. A name with special characters is a JSON string. */
-const namesOf = (subjectAltName: string | undefined): string[] =>
+const alternativeNames = (subjectAltName: string | undefined): string[] =>
   [...(subjectAltName ?? '').matchAll(/(?:^|, )[A-Za-z ]+:("(?:[^"\\]|\\.)*"|[^,]*)/g)]
     .slice(0, NAMES_KEPT + 1)
     .map(([, name]) => sanitiseLine(name ?? '', NAME_CHARS));
@@ -29,9 +29,9 @@ const SERIAL = /^[0-9A-F]{1,64}$/u;
 const FINGERPRINT = /^[0-9A-F]{64}$/u;
 
 /** The hex digits without colons; undefined when the text does not have the expected form. */
-const digits = (text: string | undefined, shape: RegExp): string | undefined => {
-  const found = text?.replaceAll(':', '').toUpperCase();
-  return found !== undefined && shape.test(found) ? found : undefined;
+const hexDigits = (text: string | undefined, shape: RegExp): string | undefined => {
+  const normalised = text?.replaceAll(':', '').toUpperCase();
+  return normalised !== undefined && shape.test(normalised) ? normalised : undefined;
 };
 
 /** Reads Node's peer certificate; undefined when there is none or its dates are invalid. */
@@ -39,14 +39,14 @@ export const readCertificate = (peer: PeerCertificate): Certificate | undefined 
   const notBeforeMs = Date.parse(peer.valid_from ?? '');
   const notAfterMs = Date.parse(peer.valid_to ?? '');
   if (Number.isNaN(notBeforeMs) || Number.isNaN(notAfterMs)) return undefined;
-  const names = namesOf(peer.subjectaltname);
+  const names = alternativeNames(peer.subjectaltname);
   return {
-    subject: nameOf(peer.subject),
-    issuer: nameOf(peer.issuer),
+    subject: distinguishedName(peer.subject),
+    issuer: distinguishedName(peer.issuer),
     names: names.slice(0, NAMES_KEPT),
     ...(names.length > NAMES_KEPT ? { namesCut: true } : {}),
-    serial: digits(peer.serialNumber, SERIAL),
-    fingerprint: digits(peer.fingerprint256, FINGERPRINT),
+    serial: hexDigits(peer.serialNumber, SERIAL),
+    fingerprint: hexDigits(peer.fingerprint256, FINGERPRINT),
     notBeforeMs,
     notAfterMs,
   };
@@ -83,10 +83,10 @@ export const withCertificate = (
     return probeFailure(kind, `${detail}: an authority of it, ${issuer}`);
   }
   if (kind === 'tls-name') {
-    const listed = names.slice(0, NAMES_SHOWN).join(', ') || certificate.subject;
-    const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : '';
-    return probeFailure(kind, `certificate is for ${listed}${more}, not for ${serverName}`);
+    const nameList = names.slice(0, NAMES_DISPLAYED).join(', ') || certificate.subject;
+    const more = names.length > NAMES_DISPLAYED ? ` and ${names.length - NAMES_DISPLAYED} more` : '';
+    return probeFailure(kind, `certificate is for ${nameList}${more}, not for ${serverName}`);
   }
-  const isOfIssuer = kind === 'tls-untrusted' && !detail.includes('client certificate');
-  return isOfIssuer ? probeFailure(kind, `${detail}, issuer ${issuer}`) : failure;
+  const concernsIssuer = kind === 'tls-untrusted' && !detail.includes('client certificate');
+  return concernsIssuer ? probeFailure(kind, `${detail}, issuer ${issuer}`) : failure;
 };

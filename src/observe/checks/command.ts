@@ -13,16 +13,17 @@ import { startStopwatch } from './timing.ts';
 type Spec = Check<'command'> & OwnSchedule;
 
 /** Shows that the node has run the line, and not a forced command instead. */
-const BEGIN = 'plasmatop:begin';
+const BEGIN_MARKER = 'plasmatop:begin';
 const MAX_BYTES = 64 * 1024;
 /** Extra time for waiting for a free session and for the network, on top of the command's timeout. */
-const SSH_MS = 5000;
+const SSH_OVERHEAD_MS = 5000;
 /** The exit codes of the shell and of timeout(1) for a program that is missing or cannot be executed. */
-const NOT_RUN = [125, 126, 127];
+const NOT_RUN_EXIT_CODES = [125, 126, 127];
 /** The exit codes after a timeout: 124 from uutils, 137 for SIGKILL, and 255 if the shell has exec'd `timeout`. */
-const KILLED = [124, 137, 255];
+const KILLED_EXIT_CODES = [124, 137, 255];
 
-const linesIn = (text: string): readonly string[] => text.split(/\r?\n/u).filter((one) => one.trim() !== '');
+const linesIn = (text: string): readonly string[] =>
+  text.split(/\r?\n/u).filter((line) => line.trim() !== '');
 
 /** Compares the exit code and the output of a command that has ended by itself. */
 export const readCommand = (
@@ -35,51 +36,61 @@ export const readCommand = (
   const lines = [...outputLines, ...errors];
   const lineWith = (source: string): string | undefined => {
     const pattern = new RegExp(source, 'u');
-    return lines.find((one) => pattern.test(one));
+    return lines.find((line) => pattern.test(line));
   };
   const failureLine = spec.fails === undefined ? undefined : lineWith(spec.fails);
-  const answer: TextAnswer = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
+  const response: TextAnswer = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
   if (!spec.exit.includes(exit)) {
     // Programs print the conclusion of an error last. An indented line only continues the line before it.
-    const last = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);
-    const reason = failureLine ?? last ?? outputLines[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
-    return { answer: { ...answer, json: { exit } }, failure: probeFailure('status', reason) };
+    const lastError = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);
+    const reason = failureLine ?? lastError ?? outputLines[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
+    return { answer: { ...response, json: { exit } }, failure: probeFailure('status', reason) };
   }
   if (failureLine !== undefined)
-    return { answer, failure: probeFailure('body', `says "${failureLine.trim()}"`) };
-  if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer };
-  return { answer, failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'prints nothing') };
+    return { answer: response, failure: probeFailure('body', `says "${failureLine.trim()}"`) };
+  if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer: response };
+  return {
+    answer: response,
+    failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'prints nothing'),
+  };
 };
 
-const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {
-  const hung = failed('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
-  const isLate = ran.durationMs >= timeoutMs;
-  if (!ran.ok)
+const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): Outcome => {
+  const hungOutcome = failed('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
+  const isLate = result.durationMs >= timeoutMs;
+  if (!result.ok)
     // Even SIGKILL does not end a process that is blocked on disk I/O.
-    return isLate && ran.printed?.includes(BEGIN)
-      ? hung
-      : failed('unasked', `not asked: ${ran.failure.detail}`);
-  const { exitCode, stdout, stderr } = ran;
-  const at = stdout.indexOf(BEGIN);
-  if (at === -1 || NOT_RUN.includes(exitCode))
+    return isLate && result.printed?.includes(BEGIN_MARKER)
+      ? hungOutcome
+      : failed('unasked', `not asked: ${result.failure.detail}`);
+  const { exitCode, stdout, stderr } = result;
+  const markerIndex = stdout.indexOf(BEGIN_MARKER);
+  if (markerIndex === -1 || NOT_RUN_EXIT_CODES.includes(exitCode))
     return failed('not-run', `not run: ${linesIn(stderr).at(-1) ?? 'the node allows no such command'}`);
-  if (isLate && KILLED.includes(exitCode)) return hung;
+  if (isLate && KILLED_EXIT_CODES.includes(exitCode)) return hungOutcome;
   const hasPattern = (spec.matches ?? spec.fails) !== undefined;
-  return readOrFail(() => readCommand(spec, exitCode, stdout.slice(at + BEGIN.length), stderr), hasPattern);
+  return readOrFail(
+    () => readCommand(spec, exitCode, stdout.slice(markerIndex + BEGIN_MARKER.length), stderr),
+    hasPattern,
+  );
 };
 
-/** Runs a command check. `link` is undefined if ssh is off for the node. Never rejects. */
+/** Runs a command check. `connection` is undefined if ssh is off for the node. Never rejects. */
 export const probeCommand = async (
   spec: Spec,
-  link: Pick<Link, 'runLine'> | undefined,
+  connection: Pick<Link, 'runLine'> | undefined,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<ProbeResult> => {
   const { timeoutMs = COMMAND_TIMEOUT_MS } = spec;
-  const watch = startStopwatch(clock);
+  const stopwatch = startStopwatch(clock);
   // Some programs do not end on TERM while they wait for their server.
-  const line = remoteSequence([['echo', BEGIN], killedAfter(timeoutMs / 1000, ...spec.run)]);
-  const ran = await link?.runLine(line, { timeoutMs: timeoutMs + SSH_MS, signal, maxBytes: MAX_BYTES });
-  if (ran === undefined) return watch.result(failed('not-run', 'not run: ssh is off for the node'));
-  return watch.result(outcomeOf(spec, ran, timeoutMs));
+  const line = remoteSequence([['echo', BEGIN_MARKER], killedAfter(timeoutMs / 1000, ...spec.run)]);
+  const result = await connection?.runLine(line, {
+    timeoutMs: timeoutMs + SSH_OVERHEAD_MS,
+    signal,
+    maxBytes: MAX_BYTES,
+  });
+  if (result === undefined) return stopwatch.result(failed('not-run', 'not run: ssh is off for the node'));
+  return stopwatch.result(outcomeOf(spec, result, timeoutMs));
 };

@@ -63,7 +63,7 @@ export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
 /** Before TLS 1.3, the list of curves must also contain that of the server's certificate. */
-const takesX25519 = (socket: TLSSocket): boolean => {
+const hasNegotiatedX25519 = (socket: TLSSocket): boolean => {
   const key = socket.getEphemeralKeyInfo() ?? {};
   return socket.getProtocol() === 'TLSv1.3' && 'name' in key && String(key.name).startsWith('X25519');
 };
@@ -80,7 +80,7 @@ export type Dialler = ReturnType<typeof createDialler>;
 /** All connections that present the same certificates share one SecureContext. */
 export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions) => {
   const { insecure } = tls;
-  const byCurves = {
+  const contextsByCurve = {
     auto: new Map<Credentials, SecureContext>(),
     X25519: new Map<Credentials, SecureContext>(),
   };
@@ -88,22 +88,24 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    * By default each handshake generates a post-quantum key, which doubles its cost. A check without credentials skips
    * that once its server has negotiated X25519. After an unfinished handshake, the check keeps the default for good.
    */
-  const curves = new Map<CheckId, keyof typeof byCurves>();
-  /** A check that sends a secret keeps the stronger key exchange, and a door is checked with a browser's settings. */
+  const curveByCheck = new Map<CheckId, keyof typeof contextsByCurve>();
+  /** A check that sends a secret keeps the stronger key exchange, and an entry point gets a browser's settings. */
   const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
     service !== DOOR &&
     !credentials?.has(service) &&
     !tls.cert &&
     !('path' in spec && spec.path.includes('?'));
   const secureContext = ({ id, service }: CheckTarget): SecureContext => {
-    const ecdhCurve = curves.get(id) ?? 'auto';
-    const contexts = byCurves[ecdhCurve];
-    const presented = credentials?.get(service);
-    const own = (presented?.ca ?? presented?.cert) === undefined ? tls : (presented ?? tls);
-    const known = contexts.get(own);
-    if (known !== undefined) return known;
-    const ca = own.ca ?? tls.ca;
-    const { cert, key } = own.cert === undefined ? tls : own;
+    const ecdhCurve = curveByCheck.get(id) ?? 'auto';
+    const contexts = contextsByCurve[ecdhCurve];
+    const serviceCredentials = credentials?.get(service);
+    const overridesTls =
+      serviceCredentials !== undefined && (serviceCredentials.ca ?? serviceCredentials.cert) !== undefined;
+    const material = overridesTls ? serviceCredentials : tls;
+    const cachedContext = contexts.get(material);
+    if (cachedContext !== undefined) return cachedContext;
+    const ca = material.ca ?? tls.ca;
+    const { cert, key } = material.cert === undefined ? tls : material;
     try {
       const context = createSecureContext({
         // By itself Node ignores the authorities that are installed on this host.
@@ -114,7 +116,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         allowPartialTrustChain: true,
         ecdhCurve,
       });
-      contexts.set(own, context);
+      contexts.set(material, context);
       return context;
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
@@ -134,7 +136,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     const stage = isIP(host) === 0 ? 'name' : 'connect';
     const connection: Connection = { stage, laps: {}, begunMs: clock.monotonic() };
 
-    const adopt = (socket: Socket): void => {
+    const trackSocket = (socket: Socket): void => {
       connection.socket = socket;
       // Stays for the life of the socket: an error without a listener would end the process.
       socket.on('error', (error) => {
@@ -142,7 +144,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       });
     };
 
-    const secure = (tcp: Socket): void => {
+    const startTls = (tcp: Socket): void => {
       // Decoding a certificate is costly, and Node has already done it if it trusts the chain.
       let peer: PeerCertificate | undefined;
       const socket = connect({
@@ -159,24 +161,25 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
           return undefined;
         },
       });
-      adopt(socket);
-      const curve = curves.get(target.id);
-      if (curve !== undefined) curves.set(target.id, 'auto');
+      trackSocket(socket);
+      const curve = curveByCheck.get(target.id);
+      if (curve !== undefined) curveByCheck.set(target.id, 'auto');
 
-      const settle = (error?: Error): void => {
-        socket.off('error', settle);
+      const endHandshake = (error?: Error): void => {
+        socket.off('error', endHandshake);
         if (curve === 'X25519' && connection.stage === 'tls') {
           // The server may no longer accept X25519. That is not a fault, so reconnect with the default curves.
           context = secureContext(target);
           Object.assign(connection, { stage: 'connect', socket: undefined, error: undefined });
-          reach();
+          connectTcp();
         } else onEnd(error ?? socket);
       };
       socket.once('secureConnect', () => {
         connection.laps.tlsMs = lap();
         peer ??= socket.getPeerCertificate();
         connection.certificate = readCertificate(peer);
-        if (curve !== 'auto' && mayUseX25519(target) && takesX25519(socket)) curves.set(target.id, 'X25519');
+        if (curve !== 'auto' && mayUseX25519(target) && hasNegotiatedX25519(socket))
+          curveByCheck.set(target.id, 'X25519');
         connection.stage = 'answer';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
@@ -184,12 +187,12 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
           connection.socket = undefined;
           socket.end().setTimeout(CLOSE_MS, () => socket.destroy());
         }
-        settle(error);
+        endHandshake(error);
       });
-      socket.on('error', settle);
+      socket.on('error', endHandshake);
     };
 
-    const reach = (): void => {
+    const connectTcp = (): void => {
       connection.reaching = reachTcp({
         host,
         port,
@@ -202,14 +205,14 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         onReached: (tcp) => {
           connection.laps.connectMs = lap();
           connection.stage = context ? 'tls' : 'answer';
-          if (context) return secure(tcp);
-          adopt(tcp);
+          if (context) return startTls(tcp);
+          trackSocket(tcp);
           onEnd(tcp);
         },
         onFailed: (error) => onEnd(error as Error),
       });
     };
-    reach();
+    connectTcp();
     return connection;
   };
 

@@ -55,16 +55,17 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): 
   if (!isOurQuestion(packet, spec)) return undefined;
 
   const addresses = recordsOf(packet, 'A').slice(0, MAX_ADDRESSES);
-  const answer: DnsAnswer = { kind: 'dns', rcode: packet.rcode, addresses };
-  if (spec.rcode !== undefined && answer.rcode === spec.rcode) return { answer };
-  if (answer.rcode !== 'NOERROR') return { answer, failure: probeFailure('status', answer.rcode) };
-  if (spec.address !== undefined && addresses.includes(spec.address)) return { answer };
+  const response: DnsAnswer = { kind: 'dns', rcode: packet.rcode, addresses };
+  if (spec.rcode !== undefined && response.rcode === spec.rcode) return { answer: response };
+  if (response.rcode !== 'NOERROR')
+    return { answer: response, failure: probeFailure('status', response.rcode) };
+  if (spec.address !== undefined && addresses.includes(spec.address)) return { answer: response };
   const alias = recordsOf(packet, 'CNAME').at(-1);
-  const none = alias === undefined ? 'no address' : `an alias without an address, ${alias}`;
-  const actual = addresses.length > 0 ? addresses.join(', ') : none;
+  const noAddressText = alias === undefined ? 'no address' : `an alias without an address, ${alias}`;
+  const actual = addresses.length > 0 ? addresses.join(', ') : noAddressText;
   const suffix = packet.flag_tc ? ' (truncated answer)' : '';
   return {
-    answer,
+    answer: response,
     failure: probeFailure(
       'body',
       `${spec.query} is ${actual}, expected ${spec.rcode ?? spec.address}${suffix}`,
@@ -80,7 +81,7 @@ const questionOf = (spec: Check<'dns'>, id: number): Packet => ({
 });
 
 /** Over TCP, each message has a two-byte length prefix (RFC 1035, section 4.2.2). */
-const overTcp = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
+const tcpHandshake = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
   request: streamEncode(questionOf(spec, id)),
   isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
   read: (received) =>
@@ -97,23 +98,24 @@ export const probeDns = (
 ): Promise<ProbeResult> => {
   const { timeoutMs, clock } = options;
   const id = Math.floor(options.random() * 0x1_0000);
-  if (target.via === 'ssh') return probeTcp(target, { ...options, handshake: overTcp(spec, id) }, signal);
+  if (target.via === 'ssh')
+    return probeTcp(target, { ...options, handshake: tcpHandshake(spec, id) }, signal);
   return new Promise((resolve) => {
-    const watch = startStopwatch(clock);
+    const stopwatch = startStopwatch(clock);
     const laps: Laps = {};
     let unrelatedReplies = 0;
 
     const end = (outcome: DnsOutcome): void => {
       endDeadline();
-      reaching.stop();
-      if (outcome.answer !== undefined) laps.firstByteMs = watch.lap();
-      resolve(watch.result(outcome, laps));
+      pendingConnect.stop();
+      if (outcome.answer !== undefined) laps.firstByteMs = stopwatch.lap();
+      resolve(stopwatch.result(outcome, laps));
     };
 
-    const reaching = reach<DnsOutcome>({
+    const pendingConnect = reach<DnsOutcome>({
       host: target.host,
       onResolved: () => {
-        laps.dnsMs = watch.lap();
+        laps.dnsMs = stopwatch.lap();
       },
       attempt: ({ address, family }, { onReached, onFailed }) => {
         const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
@@ -140,11 +142,11 @@ export const probeDns = (
       onFailed: (error) => end({ failure: failureOf(error) }),
     });
 
-    const endDeadline = startDeadline(timeoutMs, signal, (why) => {
-      if (why === 'timeout' && unrelatedReplies > 0)
+    const endDeadline = startDeadline(timeoutMs, signal, (cause) => {
+      if (cause === 'timeout' && unrelatedReplies > 0)
         return end(failed('protocol', `${plural(unrelatedReplies, 'answer')}, none to the question asked`));
       const stage = laps.dnsMs === undefined && isIP(target.host) === 0 ? 'name' : 'answer';
-      end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) });
+      end({ failure: overdueFailure(cause, stage, timeoutMs, pendingConnect.refusal()) });
     });
   });
 };

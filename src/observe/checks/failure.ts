@@ -9,9 +9,9 @@ import { sanitiseMessage } from '../../model/text/sanitise.ts';
 export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
 
 /** The outcome of a probe: the answer, if one came, and the failure, if there is one. */
-export type Outcome<Own = Answer> =
-  | { readonly answer: Own; readonly failure?: undefined }
-  | { readonly answer?: Own; readonly failure: ProbeFailure };
+export type Outcome<KindResponse = Answer> =
+  | { readonly answer: KindResponse; readonly failure?: undefined }
+  | { readonly answer?: KindResponse; readonly failure: ProbeFailure };
 
 /** Combines an outcome with the start time, the phase durations and the TLS details of its probe. */
 export const probeResult = (measured: Omit<ProbeResult, 'ok' | 'answer'>, outcome: Outcome): ProbeResult =>
@@ -44,14 +44,14 @@ export const readOrFail = <T>(
   read: () => T,
   mayBeSlow: boolean,
 ): T | { readonly answer?: undefined; readonly failure: ProbeFailure } => {
-  const tried = tryRead(read, mayBeSlow);
-  return tried.ok ? tried.value : failed('unread', unreadText(tried.why));
+  const attempt = tryRead(read, mayBeSlow);
+  return attempt.ok ? attempt.value : failed('unread', unreadText(attempt.why));
 };
 
 type Entry = readonly [kind: ProbeFailureKind, message?: string];
 
 /** For each code the kind and, where the library's own message does not help an operator, a better text. */
-const CODES: Readonly<Record<string, Entry>> = {
+const FAILURES_BY_CODE: Readonly<Record<string, Entry>> = {
   ECONNREFUSED: ['refused'],
 
   ETIMEDOUT: ['timeout'],
@@ -157,7 +157,7 @@ const textOf = (thrown: unknown): string => {
 /** Converts an error to a failure. An unknown error becomes a `protocol` failure with the original message. */
 export const failureOf = (error: unknown): ProbeFailure => {
   const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
-  const entry = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
+  const entry = Object.hasOwn(FAILURES_BY_CODE, code) ? FAILURES_BY_CODE[code] : undefined;
   const [kind, message] = entry ?? (['protocol'] as const);
   // undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message differs.
   const isUnrequested = error instanceof Error && /^bad (?:response|upgrade)$/u.test(error.message);
@@ -166,9 +166,9 @@ export const failureOf = (error: unknown): ProbeFailure => {
 };
 
 /** The part of a probe that was in progress. */
-export type Stage = keyof typeof OVERDUE;
+export type Stage = keyof typeof TIMEOUT_TEXTS;
 
-const OVERDUE = {
+const TIMEOUT_TEXTS = {
   name: 'no answer from the resolver within',
   connect: 'no connection within',
   tls: 'connected, but no TLS within',
@@ -181,12 +181,12 @@ const OVERDUE = {
  * an address that refused, while others stayed silent.
  */
 export const overdueFailure = (
-  why: 'timeout' | 'aborted',
+  cause: 'timeout' | 'aborted',
   stage: Stage,
   timeoutMs: number,
   refusal?: unknown,
 ): ProbeFailure => {
-  if (why === 'aborted') return probeFailure('timeout', 'stopped before it was answered');
+  if (cause === 'aborted') return probeFailure('timeout', 'stopped before it was answered');
   if (refusal !== undefined) return failureOf(refusal);
-  return probeFailure(stage === 'name' ? 'dns' : 'timeout', `${OVERDUE[stage]} ${timeoutMs} ms`);
+  return probeFailure(stage === 'name' ? 'dns' : 'timeout', `${TIMEOUT_TEXTS[stage]} ${timeoutMs} ms`);
 };

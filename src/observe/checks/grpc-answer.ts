@@ -11,7 +11,7 @@ import type { HttpReply } from './http-answer.ts';
 /** A flag for compression and four bytes of length come before each message. */
 const PREFIX_BYTES = 5;
 /** The protobuf tags of field 1 as a length-delimited value, and as a varint. */
-const [STRING_1, NUMBER_1] = [0x0a, 0x08];
+const [STRING_FIELD_TAG, VARINT_FIELD_TAG] = [0x0a, 0x08];
 
 const UNIMPLEMENTED = '12';
 const NOT_FOUND = '5';
@@ -20,8 +20,9 @@ const NOT_FOUND = '5';
 export const grpcRequest = ({ service }: Check<'grpc'>) => {
   const name = Buffer.from(service);
   const { length } = name;
+  // The length is a protobuf varint: seven bits per byte, where the high bit announces another byte.
   const size = length < 0x80 ? [length] : [(length & 0x7f) | 0x80, length >> 7];
-  const message = length === 0 ? name : Buffer.concat([Buffer.from([STRING_1, ...size]), name]);
+  const message = length === 0 ? name : Buffer.concat([Buffer.from([STRING_FIELD_TAG, ...size]), name]);
   const prefix = Buffer.alloc(PREFIX_BYTES);
   prefix.writeUInt32BE(message.length, 1);
   return {
@@ -36,7 +37,7 @@ export const grpcRequest = ({ service }: Check<'grpc'>) => {
 const stateOf = (body: Uint8Array): GrpcAnswer['state'] | undefined => {
   if (body.length < PREFIX_BYTES || body[0] !== 0) return undefined;
   const [field, state = 0] = body.subarray(PREFIX_BYTES);
-  return field === undefined || field === NUMBER_1 ? GRPC_STATES[state] : undefined;
+  return field === undefined || field === VARINT_FIELD_TAG ? GRPC_STATES[state] : undefined;
 };
 
 /** Returns the state that the health service reports, and a failure if that is not SERVING. */
@@ -57,6 +58,8 @@ export const readGrpcReply = (
   }
   const state = stateOf(body);
   if (state === undefined) return failed('protocol', 'the answer is not a health status');
-  const answer: GrpcAnswer = { kind: 'grpc', state };
-  return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `status ${state}`) };
+  const response: GrpcAnswer = { kind: 'grpc', state };
+  return state === 'SERVING'
+    ? { answer: response }
+    : { answer: response, failure: probeFailure('status', `status ${state}`) };
 };

@@ -27,10 +27,10 @@ export const readText = (spec: BodyRules, text: string, values: object): ReturnT
   const json = valuesIn(spec, text, values) ?? {};
   const lines = Object.entries(json).map(([name, value]) => `${name} ${value}`);
   const body = sanitiseOutput(lines.length === 0 ? text : lines.join('\n'), BODY_KEPT_CHARS);
-  const answer: TextAnswer = { kind: 'text', body, json };
-  if (isBodyIgnored(spec) || bodyFailure(spec, text, values, json) === undefined) return { answer };
+  const response: TextAnswer = { kind: 'text', body, json };
+  if (isBodyIgnored(spec) || bodyFailure(spec, text, values, json) === undefined) return { answer: response };
   // An error text such as "NOAUTH" is more useful than the names of the missing values.
-  return { answer, failure: quotingFailure(text) };
+  return { answer: response, failure: quotingFailure(text) };
 };
 
 /** An error that the service reports. `isForAll`: it affects every client, not only ours. */

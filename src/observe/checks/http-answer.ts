@@ -1,4 +1,7 @@
-/** Compares an HTTP reply with what the check expects and selects the part to keep. Pure. */
+/**
+ * Compares an HTTP reply with the rules of a health check, and selects the part of the body to keep. A body may be
+ * JSON, plain text, Prometheus metrics, or the CSV table of a load balancer. Pure.
+ */
 
 import { isUtf8 } from 'node:buffer';
 import { query } from 'jsonpath-rfc9535';
@@ -39,21 +42,22 @@ export type HttpReply = {
   readonly broken?: ProbeFailure;
 };
 
-/** `narrowed` gives up after this many matching lines, because filtering then saves little. */
-const LINES_NARROWED = 100;
+/** The filter for metrics gives up after this many matching lines, because filtering then saves little. */
+const MAX_FILTERED_LINES = 100;
 
 const utf8 = new TextDecoder('utf-8');
 
 /** A field that the check names is compared between nodes, so a random ID in it must stay. */
-const wantedText = (text: string): string => sanitiseLine(redactByContext(text, FIELD_CHARS), FIELD_CHARS);
+const sanitiseCheckedField = (text: string): string =>
+  sanitiseLine(redactByContext(text, FIELD_CHARS), FIELD_CHARS);
 
-const otherText = (name: string, text: string): string =>
+const sanitiseOtherField = (name: string, text: string): string =>
   isSecretField(name, text) ? '***' : sanitiseMessage(text, FIELD_CHARS);
 
 /** `otherName` is the name of the field, if the check does not ask for it. */
-const scalar = (value: unknown, otherName?: string): JsonScalar | undefined => {
+const toScalar = (value: unknown, otherName?: string): JsonScalar | undefined => {
   if (typeof value === 'string')
-    return otherName === undefined ? wantedText(value) : otherText(otherName, value);
+    return otherName === undefined ? sanitiseCheckedField(value) : sanitiseOtherField(otherName, value);
   // 1e999 parses to Infinity, which JSON cannot represent.
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
   return typeof value === 'boolean' || value === null ? value : undefined;
@@ -62,28 +66,31 @@ const scalar = (value: unknown, otherName?: string): JsonScalar | undefined => {
 /** The top-level scalars of a JSON object, at most 32: the fields that the check names first, then the others. */
 export const scalarFields = (
   value: Record<string, unknown>,
-  wanted: readonly string[] = [],
+  checkedNames: readonly string[] = [],
 ): Readonly<Record<string, JsonScalar>> => {
   // Without a prototype, `__proto__` is an ordinary field name.
   const fields: Record<string, JsonScalar> = Object.create(null);
-  let kept = 0;
-  for (const name of [...wanted.filter((one) => Object.hasOwn(value, one)), ...Object.keys(value)]) {
-    if (kept === FIELDS_KEPT) break;
+  let fieldCount = 0;
+  for (const name of [
+    ...checkedNames.filter((checkedName) => Object.hasOwn(value, checkedName)),
+    ...Object.keys(value),
+  ]) {
+    if (fieldCount === FIELDS_KEPT) break;
     const safeName = sanitiseLine(name, NAME_CHARS);
-    const field = scalar(value[name], wanted.includes(name) ? undefined : safeName);
+    const field = toScalar(value[name], checkedNames.includes(name) ? undefined : safeName);
     if (field === undefined || Object.hasOwn(fields, safeName)) continue;
     fields[safeName] = field;
-    kept += 1;
+    fieldCount += 1;
   }
   return fields;
 };
 
 const statusSummary = (spec: Check<'http'>, reply: HttpReply): string => {
   const reason = STATUS_CODES[reply.status] ?? sanitiseMessage(reply.statusText, EXCERPT_CHARS);
-  const moved = reply.status >= 300 && reply.status < 400 && reply.location;
+  const redirectLocation = reply.status >= 300 && reply.status < 400 && reply.location;
   return [
     `${reply.status} ${reason}`.trim(),
-    ...(moved ? [`redirects to ${sanitiseMessage(moved, FIELD_CHARS / 2)}`] : []),
+    ...(redirectLocation ? [`redirects to ${sanitiseMessage(redirectLocation, FIELD_CHARS / 2)}`] : []),
     // A server error is unexpected whatever the check accepts.
     ...(reply.status >= 500 || spec.status.join() === '200' ? [] : [`expected ${spec.status.join(' or ')}`]),
   ].join(', ');
@@ -92,11 +99,12 @@ const statusSummary = (spec: Check<'http'>, reply: HttpReply): string => {
 const excerpt = (text: string): string => sanitiseMessage(text, EXCERPT_CHARS);
 
 /** True if the check expects JSON or a certain text, so the body is not read as metrics. */
-const isNoMetrics = ({ json, text, matches }: BodyRules): boolean => json || (text ?? matches) !== undefined;
+const expectsJsonOrText = ({ json, text, matches }: BodyRules): boolean =>
+  json || (text ?? matches) !== undefined;
 
 /** True if the check may read the body as metrics, which can be thousands of lines. */
 export const readsMetrics = (rules: BodyRules): boolean =>
-  rules.samples !== undefined || (rules.fields.length > 0 && !isNoMetrics(rules));
+  rules.samples !== undefined || (rules.fields.length > 0 && !expectsJsonOrText(rules));
 
 /** True if the check has a regular expression or a complex JSONPath, which can be slow even on a short answer. */
 export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
@@ -109,20 +117,24 @@ export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
 export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
   const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const isMetrics = ['# HELP ', '# TYPE '].includes(body.toString('latin1', 0, 7));
-  if (!isMetrics || isNoMetrics(rules)) return body;
+  if (!isMetrics || expectsJsonOrText(rules)) return body;
   const selectors = [...rules.fields, ...(rules.samples ? [rules.samples] : [])];
   if (rules.samples?.servers) selectors.push({ ...rules.samples, name: rules.samples.servers });
   const lines = new Map<number, Buffer>();
-  for (const start of new Set(selectors.map(({ name }) => `\n${name.split('{', 1)[0]}`)))
-    for (let at = body.indexOf(start); at !== -1; at = body.indexOf(start, at + 1)) {
-      if (lines.size === LINES_NARROWED) return body;
-      const end = body.indexOf('\n', at + 1);
-      lines.set(at, body.subarray(at, end === -1 ? undefined : end));
+  for (const linePrefix of new Set(selectors.map(({ name }) => `\n${name.split('{', 1)[0]}`)))
+    for (
+      let offset = body.indexOf(linePrefix);
+      offset !== -1;
+      offset = body.indexOf(linePrefix, offset + 1)
+    ) {
+      if (lines.size === MAX_FILTERED_LINES) return body;
+      const end = body.indexOf('\n', offset + 1);
+      lines.set(offset, body.subarray(offset, end === -1 ? undefined : end));
     }
   return lines.size === 0 ? body : Buffer.concat([...lines.values()]).subarray(1);
 };
 
-export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);
+export const isBodyIgnored = (rules: BodyRules): boolean => !expectsJsonOrText(rules) && !readsMetrics(rules);
 
 const SEPARATOR = /^[:=\s]\s*/u;
 
@@ -131,10 +143,33 @@ export const lineValues = (text: string, names: readonly string[]): Readonly<Rec
   const lines = text.split(/\r?\n/u);
   return Object.fromEntries(
     names.flatMap((name) => {
-      const rest = lines.find((one) => one.startsWith(name) && SEPARATOR.test(one.slice(name.length)));
-      return rest === undefined ? [] : [[name, wantedText(rest.slice(name.length).replace(SEPARATOR, ''))]];
+      const matchingLine = lines.find(
+        (line) => line.startsWith(name) && SEPARATOR.test(line.slice(name.length)),
+      );
+      return matchingLine === undefined
+        ? []
+        : [[name, sanitiseCheckedField(matchingLine.slice(name.length).replace(SEPARATOR, ''))]];
     }),
   );
+};
+
+/** Returns the top-level scalars of a JSON document, and the values that the check's JSONPaths select in it. */
+const jsonValues = ({ fields }: BodyRules, document: unknown): HttpAnswer['json'] => {
+  const names = fields.map(({ name }) => name);
+  const paths = names.filter((name) => name.startsWith('$'));
+  const countFields = fields.flatMap(({ name, role }) =>
+    ['cluster-size', 'replicas'].includes(role) ? name : [],
+  );
+  const topLevelValues = isJsonObject(document) ? scalarFields(document, names) : {};
+  const pathValues = paths.flatMap((path) => {
+    const scalars = query(document as Parameters<typeof query>[0], path).map((match) => toScalar(match));
+    // A program may list its members instead of counting them.
+    const isList = countFields.includes(path) && scalars.length > 0 && typeof scalars[0] !== 'number';
+    const value = isList ? scalars.length : scalars[0];
+    return value === undefined ? [] : [[path, value] as const];
+  });
+  if (!isJsonObject(document) && pathValues.length === 0) return undefined;
+  return { ...topLevelValues, ...Object.fromEntries(pathValues) };
 };
 
 /** Extracts the check's fields from `value` (the parsed JSON), or else from `text`. Undefined if there are none. */
@@ -143,21 +178,8 @@ export const valuesIn = (
   text: string,
   value: unknown,
 ): Readonly<Record<string, JsonScalar>> | undefined => {
-  const { fields } = rules;
-  const names = fields.map(({ name }) => name);
-  const paths = names.filter((name) => name.startsWith('$'));
-  const sizes = fields.flatMap(({ name, role }) => (['cluster-size', 'replicas'].includes(role) ? name : []));
-  if (value !== undefined) {
-    const own = isJsonObject(value) ? scalarFields(value, names) : {};
-    const found = paths.flatMap((path) => {
-      const scalars = query(value as Parameters<typeof query>[0], path).map((one) => scalar(one));
-      // A program may list its members instead of counting them.
-      const isList = sizes.includes(path) && scalars.length > 0 && typeof scalars[0] !== 'number';
-      const found = isList ? scalars.length : scalars[0];
-      return found === undefined ? [] : [[path, found] as const];
-    });
-    return isJsonObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
-  }
+  if (value !== undefined) return jsonValues(rules, value);
+  const names = rules.fields.map(({ name }) => name);
   if (rules.matches !== undefined && names.length > 0) return lineValues(text, names);
   if (!readsMetrics(rules)) return undefined;
   const samples = names.concat(rules.samples?.name ?? []).flatMap((name) => {
@@ -167,17 +189,17 @@ export const valuesIn = (
   return samples.length === 0 ? undefined : Object.fromEntries(samples);
 };
 
-const wrongSamples = (text: string, { name, by, equals, any }: SamplesRule): readonly Sample[] => {
+const failingSamples = (text: string, { name, by, equals, any }: SamplesRule): readonly Sample[] => {
   const samples = [...samplesOf(text, name)];
-  const isRight = ({ value }: Sample): boolean => value === equals;
-  const enough = new Set(any ? samples.filter(isRight).map(({ labels }) => labels.get(by)) : []);
-  return samples.filter((sample) => !isRight(sample) && !enough.has(sample.labels.get(by)));
+  const isExpected = ({ value }: Sample): boolean => value === equals;
+  const satisfiedGroups = new Set(any ? samples.filter(isExpected).map(({ labels }) => labels.get(by)) : []);
+  return samples.filter((sample) => !isExpected(sample) && !satisfiedGroups.has(sample.labels.get(by)));
 };
 
 /** Returns the lines of the rule's samples. Failing samples come first, because a long text is clipped. */
-const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
-  const wrong = new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(rule.by)));
-  const rank = ({ labels }: Sample): number => (wrong.has(labels.get(rule.by)) ? 0 : 1);
+const sampleLinesForRule = (text: string, rule: SamplesRule): readonly string[] => {
+  const failingGroups = new Set(failingSamples(text, rule).map(({ labels }) => labels.get(rule.by)));
+  const rank = ({ labels }: Sample): number => (failingGroups.has(labels.get(rule.by)) ? 0 : 1);
   return shownSamples(text, rule.name)
     .toSorted((a, b) => rank(a) - rank(b))
     .map(({ line }) => line);
@@ -186,11 +208,11 @@ const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
 /** Returns only the samples that the check reads, which may otherwise be hidden behind thousands of others. */
 const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
   const lines = fields.flatMap(({ name }) => samplesOf(text, name).next().value?.line ?? []);
-  return [...lines, ...(samples === undefined ? [] : ruledLines(text, samples))].join('\n');
+  return [...lines, ...(samples === undefined ? [] : sampleLinesForRule(text, samples))].join('\n');
 };
 
 /** How many labels a failure names. */
-const NAMED = 3;
+const MAX_NAMED_LABELS = 3;
 
 const SERVERS_KEPT = 100;
 
@@ -220,18 +242,18 @@ const serverStates = (text: string, rule: SamplesRule, backend: string): string 
 /** The servers that are not up come first, so that the limit hides none of them. */
 const keptServers = (text: string, rule: SamplesRule): readonly BackendServer[] =>
   serversIn(text, rule)
-    .toSorted((one, other) => Number(one.state === 'UP') - Number(other.state === 'UP'))
+    .toSorted((a, b) => Number(a.state === 'UP') - Number(b.state === 'UP'))
     .slice(0, SERVERS_KEPT);
 
 const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefined => {
   const { name, by, otherwise } = rule;
   if (sampleOf(text, name) === undefined) return probeFailure('body', `no ${name} in "${excerpt(text)}"`);
-  const wrong = [...new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
-  if (wrong.length === 0) return undefined;
-  const named = wrong.map((one, index) =>
-    sanitiseLine(index < NAMED ? one + serverStates(text, rule, one) : one, NAME_CHARS),
+  const failingGroups = [...new Set(failingSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
+  if (failingGroups.length === 0) return undefined;
+  const descriptions = failingGroups.map((group, index) =>
+    sanitiseLine(index < MAX_NAMED_LABELS ? group + serverStates(text, rule, group) : group, NAME_CHARS),
   );
-  return probeFailure('body', `${otherwise} ${shortList(named, NAMED)}`);
+  return probeFailure('body', `${otherwise} ${shortList(descriptions, MAX_NAMED_LABELS)}`);
 };
 
 /** Returns the first body rule that is violated, if any. `text` is undefined for invalid UTF-8. */
@@ -244,8 +266,8 @@ export const bodyFailure = (
   if (text === undefined) return probeFailure('body', 'not valid UTF-8');
   if (text.trim() === '') return probeFailure('body', 'empty body');
   const { json, matches, samples, fields } = rules;
-  const instead = value === undefined ? 'not JSON' : 'JSON, but not an object';
-  if (json && !isJsonObject(value)) return probeFailure('body', `${instead}: ${excerpt(text)}`);
+  const jsonProblem = value === undefined ? 'not JSON' : 'JSON, but not an object';
+  if (json && !isJsonObject(value)) return probeFailure('body', `${jsonProblem}: ${excerpt(text)}`);
   // The body comes from the node: a pattern that is slow on long texts must not stop the console.
   if (matches !== undefined && !new RegExp(matches, 'u').test(text.slice(0, BODY_KEPT_CHARS)))
     return probeFailure('body', `no match of /${matches}/ in "${excerpt(text)}"`);
@@ -253,47 +275,69 @@ export const bodyFailure = (
     return probeFailure('body', `expected "${rules.text}", got "${excerpt(text)}"`);
   if (samples !== undefined) return samplesFailure(text, samples);
   // Without another rule, the fields show that this is the right answer.
-  return isNoMetrics(rules) || fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
+  return expectsJsonOrText(rules) ||
+    fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
     ? undefined
     : probeFailure('body', `no ${fields.map(({ name }) => name).join(', ')} in "${excerpt(text)}"`);
 };
 
-/** Returns the answer to keep and, when it is not the expected one, the reason. */
+type ParsedBody = {
+  /** The Content-Encoding of a compressed body, whose `text` is then empty. */
+  readonly compression?: string;
+  /** Undefined for invalid UTF-8. */
+  readonly text?: string;
+  /** The parsed JSON, if the body is JSON. */
+  readonly document?: unknown;
+  readonly values?: HttpAnswer['json'];
+};
+
+const parseBody = (rules: BodyRules, { contentEncoding, body }: HttpReply): ParsedBody => {
+  const encoding = contentEncoding?.trim().toLowerCase();
+  const compression = encoding === '' || encoding === 'identity' ? undefined : encoding;
+  if (compression === undefined && !isUtf8(body)) return {};
+  const text = compression === undefined ? utf8.decode(body) : '';
+  const document = parseJson(text);
+  return { compression, text, document, values: valuesIn(rules, text, document) };
+};
+
+/** Returns why the reply fails the check, if it does. `pageVerdict` is the fault that the page itself reports. */
+const replyFailure = (
+  spec: Check<'http'>,
+  reply: HttpReply,
+  { compression, text, document, values }: ParsedBody,
+  pageVerdict: string | undefined,
+): ProbeFailure | undefined => {
+  // A wrong status is more useful than any fault of the body.
+  if (!acceptsStatus(spec, reply.status)) return probeFailure('status', statusSummary(spec, reply));
+  if (isBodyIgnored(spec)) {
+    // A site's front page is not a health page, and an expected error status naturally comes with an error text.
+    const reportsFault = pageVerdict !== undefined && spec.path !== '/' && reply.status === 200;
+    return reportsFault ? probeFailure('body', pageVerdict) : undefined;
+  }
+  if (reply.broken !== undefined) return reply.broken;
+  if (compression !== undefined)
+    return probeFailure('body', `compressed with ${excerpt(compression)}, which was not asked for`);
+  return bodyFailure(spec, text, document, values);
+};
+
+/** Returns the response to keep and, when it is not the expected one, the reason. */
 export const readReply = (
   spec: Check<'http'>,
   reply: HttpReply,
 ): { readonly answer: HttpAnswer; readonly failure?: ProbeFailure } => {
-  const encoding = reply.contentEncoding?.trim().toLowerCase();
-  const compressed = encoding !== undefined && encoding !== '' && encoding !== 'identity';
-  const text = compressed ? '' : isUtf8(reply.body) ? utf8.decode(reply.body) : undefined;
-  const value = text === undefined ? undefined : parseJson(text);
-  const values = text === undefined ? undefined : valuesIn(spec, text, value);
-  const bodyText = text ?? utf8.decode(reply.body);
-  const isMetrics = value === undefined && values !== undefined && readsMetrics(spec);
-  const answer: HttpAnswer = {
+  const body = parseBody(spec, reply);
+  const { document, values, text = utf8.decode(reply.body) } = body;
+  const isMetrics = document === undefined && values !== undefined && readsMetrics(spec);
+  const response: HttpAnswer = {
     kind: 'http',
     status: reply.status,
-    body: sanitiseOutput(isMetrics ? samplesText(spec, bodyText) : bodyText, BODY_KEPT_CHARS),
+    body: sanitiseOutput(isMetrics ? samplesText(spec, text) : text, BODY_KEPT_CHARS),
     ...(values !== undefined && { json: values }),
-    ...(spec.samples?.servers && { servers: keptServers(bodyText, spec.samples) }),
+    ...(spec.samples?.servers && { servers: keptServers(text, spec.samples) }),
   };
-  const wrongBody = (): ProbeFailure | undefined =>
-    reply.broken ??
-    (compressed
-      ? probeFailure('body', `compressed with ${excerpt(encoding)}, which was not asked for`)
-      : bodyFailure(spec, text, value, values));
-  // A wrong status is more useful than any fault of the body.
-  const isExpected = acceptsStatus(spec, reply.status);
   const isPage = !isMetrics && spec.samples === undefined && reply.broken === undefined;
-  const { verdict, quote } = isPage ? readStatusWords(bodyText, value) : {};
-  // A site's front page is not a health page, and an expected error status naturally comes with an error text.
-  const reportsFault = verdict !== undefined && spec.path !== '/' && reply.status === 200;
-  const reportedFailure = reportsFault ? probeFailure('body', verdict) : undefined;
-  const failure = isExpected
-    ? isBodyIgnored(spec)
-      ? reportedFailure
-      : wrongBody()
-    : probeFailure('status', statusSummary(spec, reply));
+  const { verdict, quote } = isPage ? readStatusWords(text, document) : {};
+  const failure = replyFailure(spec, reply, body, verdict);
   const isQuoted = quote !== undefined && (verdict !== undefined || reply.status >= 500);
-  return { answer: isQuoted ? { ...answer, quote } : answer, ...(failure && { failure }) };
+  return { answer: isQuoted ? { ...response, quote } : response, ...(failure && { failure }) };
 };

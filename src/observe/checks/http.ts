@@ -5,15 +5,15 @@
 
 import { unescape as unescapeUrl } from 'node:querystring';
 import { gunzipSync } from 'node:zlib';
-import { Client, type Dispatcher } from 'undici';
+import type { Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import { acceptsStatus, type Check, hostPort } from '../../model/checks/kinds.ts';
+import { acceptsStatus, type Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { share } from '../../model/share.ts';
 import { DOOR, type OwnSchedule } from '../../model/topology.ts';
-import { type Connection, type Dialler, type DiallerOptions, usesTls } from './dial.ts';
+import type { Dialler, DiallerOptions } from './dial.ts';
 import {
   failureOf,
   type Outcome,
@@ -25,6 +25,7 @@ import {
 } from './failure.ts';
 import { grpcRequest, readGrpcReply } from './grpc-answer.ts';
 import { type HttpReply, hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
+import { type Channel, createChannelPool, originOf, serverOf } from './http-pool.ts';
 import { createMask, type Mask } from './mask.ts';
 import { createPeriods, type IsCalm } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
@@ -33,12 +34,7 @@ const BODY_MAX_BYTES = 65_536;
 /** Programs report thousands of metrics in one answer. */
 const METRICS_MAX_BYTES = 64 * BODY_MAX_BYTES;
 /** One probe may receive this multiple of the body limit in total, to stop endless 1xx responses or chunk headers. */
-const ANSWER_FACTOR = 4;
-
-/** Longer than usual poll intervals; the server's own Keep-Alive hint may shorten it. */
-const KEEP_ALIVE_MS = 120_000;
-/** How long before the end of the server's hint a connection is closed. */
-const KEEP_ALIVE_MARGIN_MS = 500;
+const RESPONSE_SIZE_FACTOR = 4;
 
 /** The gRPC fields that are read from the headers or trailers. */
 const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
@@ -75,34 +71,10 @@ export type HttpProbe = {
   readonly close: () => Promise<void>;
 };
 
-/** An undici client with at most one connection, which is kept alive between the probes of one check. */
-type Channel = {
-  readonly key: string;
-  readonly server: string;
-  readonly client: Client;
-  /** The client's newest connection; absent before its first request. */
-  connection?: Connection;
-  /** Called whenever data has arrived, before it is parsed. */
-  onData?: (() => void) | undefined;
-  /** The time to the first byte of the last response. */
-  tripMs?: number;
-};
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
-
-/** A connection is used again for the same check, route, address and server name. */
-const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
-  [id, via, host, port, serverName].join(' ');
 
 const headerValue = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(', ') : value;
-
-/** Proxies reject a Host header that differs from the TLS server name. The dialler still connects to `host`. */
-const originOf = ({ spec, serverName, port }: CheckTarget): string => {
-  // An admin port on loopback rejects any other Host, against DNS rebinding. `spec.site` sets the Host explicitly.
-  const name = !usesTls(spec) && spec.host === '127.0.0.1' && !spec.site ? spec.host : serverName;
-  // A URL cannot contain the zone of a link-local address.
-  return `${usesTls(spec) ? 'https' : 'http'}://${hostPort(name.replace(/%.*/, ''), port)}`;
-};
 
 /** Converts an error after the status line to a failure of the body. */
 const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
@@ -112,7 +84,7 @@ const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
     : probeFailure('body', `cut short after ${bytes} ${bytes === 1 ? 'byte' : 'bytes'}`);
 
 /** Decompresses a gzip body up to `maxBytes`. A server may use gzip if the request has no Accept-Encoding. */
-const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
+const decompress = (reply: HttpReply, maxBytes: number): HttpReply => {
   if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.broken !== undefined) return reply;
   try {
     const body = gunzipSync(reply.body, { maxOutputLength: maxBytes });
@@ -126,25 +98,26 @@ const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
 const tooLarge = (maxBytes: number): ProbeFailure =>
   probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
 
-const readWhole = (spec: ExchangeSpec, received: HttpReply, mask: Mask): Outcome => {
+const parseReply = (spec: ExchangeSpec, received: HttpReply, mask: Mask): Outcome => {
   const { read, maxBytes } = exchangeOf(spec);
-  const whole = unpacked(received, maxBytes);
-  const isNarrowed = spec.kind !== 'grpc' && whole.broken === undefined;
-  const reply = isNarrowed ? { ...whole, body: narrowed(spec, whole.body) } : whole;
+  const decompressed = decompress(received, maxBytes);
+  const canFilter = spec.kind !== 'grpc' && decompressed.broken === undefined;
+  const reply = canFilter ? { ...decompressed, body: narrowed(spec, decompressed.body) } : decompressed;
   const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
   return readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
 };
 
 const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: Outcome }>();
 
+/** Compares the bodies byte by byte, and all other fields deeply. */
 const isSameReply = ({ body, ...head }: HttpReply, { body: otherBody, ...otherHead }: HttpReply): boolean =>
   Buffer.compare(body, otherBody) === 0 && share(head, otherHead) === head;
 
 /** Most replies equal the previous one. They reuse its outcome object, so that they are not parsed again. */
-const readOnce = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
+const parseReplyCached = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
   const last = lastReplies.get(target);
   if (last && isSameReply(last.reply, reply)) return last.outcome;
-  const outcome = readWhole(spec, reply, mask);
+  const outcome = parseReply(spec, reply, mask);
   // The body is copied, because a small Buffer keeps its whole pool alive.
   if (reply.body.length <= SHORT_BYTES)
     lastReplies.set(target, { reply: { ...reply, body: Uint8Array.from(reply.body) }, outcome });
@@ -158,23 +131,28 @@ const REDIRECTS_MAX = 3;
  * Returns the path of a redirect if it has the same origin and still contains the page's name. Other redirects are not
  * followed, because a login page, for example, answers 200 whatever the state of the service is.
  */
-const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: Head): string | undefined => {
+const redirectPath = (
+  target: CheckTarget,
+  spec: ExchangeSpec,
+  currentPath: string,
+  head: Head,
+): string | undefined => {
   const { status, location } = head;
   if (spec.kind === 'grpc' || !REDIRECTS.has(status) || acceptsStatus(spec, status)) return undefined;
-  const here = URL.parse(`${originOf(target)}${from}`);
-  const there = here && location !== undefined ? URL.parse(location, here.href) : null;
-  if (!there || there.origin !== here?.origin) return undefined;
-  const name = here.pathname.split('/').findLast((part) => part !== '');
-  return name !== undefined && there.pathname.includes(name) ? `${there.pathname}${there.search}` : undefined;
+  const currentUrl = URL.parse(`${originOf(target)}${currentPath}`);
+  const nextUrl = currentUrl && location !== undefined ? URL.parse(location, currentUrl.href) : null;
+  if (!nextUrl || nextUrl.origin !== currentUrl?.origin) return undefined;
+  const name = currentUrl.pathname.split('/').findLast((part) => part !== '');
+  return name !== undefined && nextUrl.pathname.includes(name)
+    ? `${nextUrl.pathname}${nextUrl.search}`
+    : undefined;
 };
 
 /** The failures of a new connection that a firewall blocks, or that exceeds the server's connection limit. */
-const BLOCKED: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
-
-const serverOf = ({ node, port }: CheckTarget): string => `${node}:${port}`;
+const BLOCKED_FAILURES: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
 
 /** True if a new connection was accepted, but no response arrived. */
-const wasAcceptedButUnanswered = (result: ProbeResult): boolean =>
+const wasAcceptedWithoutResponse = (result: ProbeResult): boolean =>
   !result.ok &&
   result.failure.kind === 'timeout' &&
   result.phases.connectMs !== undefined &&
@@ -182,73 +160,72 @@ const wasAcceptedButUnanswered = (result: ProbeResult): boolean =>
 
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 
+type Headers = Readonly<Record<string, string | string[] | undefined>>;
+
+/** Collects the head and at most `maxBytes` of the body of a reply. Credentials in the head are masked. */
+const createReplyBuffer = (spec: ExchangeSpec, maxBytes: number, mask: Mask) => {
+  const grpcFields: Record<string, string> = {};
+  let head: Head | undefined;
+  let chunks: Buffer[] = [];
+  let bodyBytes = 0;
+
+  const addGrpcFields = (headers: Headers): void => {
+    if (spec.kind !== 'grpc') return;
+    for (const name of GRPC_FIELDS) {
+      const value = headerValue(headers[name]);
+      // gRPC escapes its messages like a URL.
+      if (value !== undefined) grpcFields[name] = mask.text(unescapeUrl(value));
+    }
+  };
+
+  return {
+    head: () => head,
+    bodyBytes: () => bodyBytes,
+    setHead: (status: number, statusText: string, headers: Headers): void => {
+      addGrpcFields(headers);
+      const location = headerValue(headers.location);
+      const contentEncoding = headerValue(headers['content-encoding']);
+      head = {
+        status,
+        statusText: mask.text(statusText),
+        location: location && mask.text(location),
+        contentEncoding: contentEncoding && mask.text(contentEncoding),
+      };
+    },
+    /** Returns false if the chunk does not fit completely. */
+    addChunk: (chunk: Buffer): boolean => {
+      const freeBytes = maxBytes - bodyBytes;
+      chunks.push(chunk.subarray(0, freeBytes));
+      bodyBytes += Math.min(chunk.length, freeBytes);
+      return chunk.length <= freeBytes;
+    },
+    addTrailers: addGrpcFields,
+    clear: (): void => {
+      head = undefined;
+      chunks = [];
+      bodyBytes = 0;
+    },
+    /** Undefined until the head has arrived. */
+    reply: (broken: ProbeFailure | undefined): HttpReply | undefined =>
+      head && { ...head, fields: grpcFields, body: Buffer.concat(chunks), broken },
+  };
+};
+
 /** Creates the HTTP prober. It opens no connection before the first probe. */
 export const createHttpProbe = (
   dialler: Dialler,
   options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number; readonly isCalm?: IsCalm },
 ): HttpProbe => {
-  const { tls, credentials, clock } = options;
-  /** Holds connections between probes only, so that two probes of one target never share one. */
-  const idle = new Map<string, Channel>();
-  const open = new Set<Channel>();
-  /** The servers that handle one connection at a time. A kept-alive connection would block their other clients. */
-  const serialServers = new Set<string>();
-  const periodOf = createPeriods(options.isCalm);
-
-  const openChannel = (target: CheckTarget): Channel => {
-    const client = new Client(originOf(target), {
-      connect: (_options, callback) => {
-        channel.connection = dialler.dial(target, (socket) => {
-          if (socket instanceof Error) return callback(socket, null);
-          // HTTP/2 bypasses the socket's events. undici speaks it if the socket's ALPN result is `h2`, so that result
-          // is faked for gRPC without TLS.
-          if (target.spec.kind !== 'grpc') socket.on('readable', () => channel.onData?.());
-          else if (!usesTls(target.spec)) Object.assign(socket, { alpnProtocol: 'h2' });
-          callback(null, socket);
-        });
-      },
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      keepAliveTimeoutThreshold: KEEP_ALIVE_MARGIN_MS,
-      // The probe's own deadline replaces these timeouts, which slowly arriving bytes would extend.
-      headersTimeout: 0,
-      bodyTimeout: 0,
-    });
-    const channel: Channel = { key: keyOf(target), server: serverOf(target), client };
-    open.add(channel);
-    return channel;
-  };
-
-  const drop = async (channel: Channel): Promise<void> => {
-    open.delete(channel);
-    // While connecting, the client does not know its socket yet and would not close it.
-    channel.connection?.reaching?.stop();
-    channel.connection?.socket?.destroy();
-    await channel.client.destroy();
-  };
-
-  const take = (target: CheckTarget): Channel | undefined => {
-    const key = keyOf(target);
-    const channel = idle.get(key);
-    idle.delete(key);
-    // A new client would refuse a certificate that has expired meanwhile.
-    const notAfterMs = channel?.connection?.certificate?.notAfterMs ?? Infinity;
-    if (channel === undefined || tls.insecure || notAfterMs > clock.now()) return channel;
-    void drop(channel);
-    return undefined;
-  };
-
-  const release = (channel: Channel): void => {
-    if (!open.has(channel)) return;
-    if (idle.has(channel.key) || serialServers.has(channel.server)) void drop(channel);
-    else idle.set(channel.key, channel);
-  };
+  const { credentials, clock } = options;
+  const pool = createChannelPool(dialler, options);
+  const renewalPeriodOf = createPeriods(options.isCalm);
 
   /** One request and its answer. `extraMs` is added to the timeout. */
   const exchange = (
     target: CheckTarget,
     spec: ExchangeSpec,
     signal: AbortSignal,
-    taken: Channel,
+    initialChannel: Channel,
     extraMs = 0,
   ): Promise<ProbeResult> =>
     new Promise((resolve) => {
@@ -258,36 +235,25 @@ export const createHttpProbe = (
       // the application behind it.
       const { headers: auth = {} } = (!spec.site && credentials?.get(target.service)) || {};
       const mask = createMask(auth);
-      let channel = taken;
-      const reused = channel.connection;
-      let ended = false;
+      let channel = initialChannel;
+      const initialConnection = channel.connection;
+      let hasEnded = false;
       // These times come from `clock.served()`, which pauses while this process cannot run. Our own delays therefore do
       // not count as the server's latency.
       let sentMs: number | undefined;
       let headMs: number | undefined;
-      let head: Head | undefined;
-      const fields: Record<string, string> = {};
-      const keepFields = (from: Readonly<Record<string, string | string[] | undefined>>): void => {
-        if (spec.kind !== 'grpc') return;
-        for (const name of GRPC_FIELDS) {
-          const value = headerValue(from[name]);
-          // gRPC escapes its messages like a URL.
-          if (value !== undefined) fields[name] = mask.text(unescapeUrl(value));
-        }
-      };
-      const chunks: Buffer[] = [];
-      let bytes = 0;
+      const buffer = createReplyBuffer(spec, maxBytes, mask);
       let outgoing = { ...request, headers: { ...request.headers, ...auth, 'user-agent': 'plasmatop' } };
       let redirects = 0;
 
-      const dialled = (): boolean => channel.connection !== reused;
+      const hasNewConnection = (): boolean => channel.connection !== initialConnection;
       const stage = (): Stage => {
         if (headMs !== undefined) return 'body';
         return sentMs === undefined ? (channel.connection?.stage ?? 'connect') : 'answer';
       };
 
       const phases = (): Phases => ({
-        ...(dialled() && channel.connection?.laps),
+        ...(hasNewConnection() && channel.connection?.laps),
         ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
         ...(headMs !== undefined && { bodyMs: clock.served() - headMs }),
         ...total(),
@@ -295,21 +261,24 @@ export const createHttpProbe = (
 
       /** Ends the exchange. `broken` means that the reply is incomplete. A failed check closes the connection. */
       const end = (broken?: ProbeFailure): void => {
-        if (ended) return;
-        ended = true;
+        if (hasEnded) return;
+        hasEnded = true;
         endDeadline();
         channel.onData = undefined;
-        const took = phases();
-        const outcome: Outcome | undefined = head
-          ? readOnce(target, spec, { ...head, fields, body: Buffer.concat(chunks), broken }, mask)
+        const durations = phases();
+        const reply = buffer.reply(broken);
+        const outcome: Outcome | undefined = reply
+          ? parseReplyCached(target, spec, reply, mask)
           : broken && { failure: broken };
-        channel.tripMs = took.firstByteMs;
+        channel.tripMs = durations.firstByteMs;
         // `DOOR` marks the check of an entry point, such as a public URL. That check must connect as a new client
         // would, so its connection is never kept.
-        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) release(channel);
-        else void drop(channel);
+        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) pool.release(channel);
+        else void pool.drop(channel);
         if (outcome)
-          resolve(dialler.resultOf(target, channel.connection?.certificate, { atMs, phases: took }, outcome));
+          resolve(
+            dialler.resultOf(target, channel.connection?.certificate, { atMs, phases: durations }, outcome),
+          );
       };
 
       /** Stops an endless reply that is neither header nor body; otherwise it would be read until the deadline. */
@@ -317,8 +286,10 @@ export const createHttpProbe = (
         const socket = channel.connection?.socket;
         const fromBytes = socket?.bytesRead ?? 0;
         channel.onData = () => {
-          if ((socket?.bytesRead ?? 0) - fromBytes > ANSWER_FACTOR * maxBytes) {
-            end(probeFailure('too-large', `answer larger than ${(ANSWER_FACTOR * maxBytes) / 1024} KiB`));
+          if ((socket?.bytesRead ?? 0) - fromBytes > RESPONSE_SIZE_FACTOR * maxBytes) {
+            end(
+              probeFailure('too-large', `answer larger than ${(RESPONSE_SIZE_FACTOR * maxBytes) / 1024} KiB`),
+            );
           }
         };
       };
@@ -331,113 +302,92 @@ export const createHttpProbe = (
         onResponseStart: (_controller, status, headers, statusText = '') => {
           if (status < 200) return;
           headMs = clock.served();
-          keepFields(headers);
-          const location = headerValue(headers.location);
-          const contentEncoding = headerValue(headers['content-encoding']);
-          head = {
-            status,
-            statusText: mask.text(statusText),
-            location: location && mask.text(location),
-            contentEncoding: contentEncoding && mask.text(contentEncoding),
-          };
+          buffer.setHead(status, statusText, headers);
         },
         onResponseData: (_controller, chunk) => {
-          const free = maxBytes - bytes;
-          chunks.push(chunk.subarray(0, free));
-          bytes += Math.min(chunk.length, free);
-          if (chunk.length > free) end(tooLarge(maxBytes));
+          if (!buffer.addChunk(chunk)) end(tooLarge(maxBytes));
         },
         onResponseEnd: (_controller, trailers) => {
-          keepFields(trailers);
-          const moved =
-            head && !ended && redirects < REDIRECTS_MAX
-              ? movedTo(target, spec, outgoing.path, head)
+          buffer.addTrailers(trailers);
+          const head = buffer.head();
+          const nextPath =
+            head && !hasEnded && redirects < REDIRECTS_MAX
+              ? redirectPath(target, spec, outgoing.path, head)
               : undefined;
-          if (moved === undefined) return end();
+          if (nextPath === undefined) return end();
           redirects += 1;
-          outgoing = { ...outgoing, path: moved };
-          [head, headMs, bytes, chunks.length] = [undefined, undefined, 0, 0];
+          outgoing = { ...outgoing, path: nextPath };
+          headMs = undefined;
+          buffer.clear();
           send();
         },
-        onResponseError: (_controller, reported) => {
-          const error = channel.connection?.error ?? reported;
+        onResponseError: (_controller, reportedError) => {
+          const error = channel.connection?.error ?? reportedError;
+          const hasHead = buffer.head() !== undefined;
+          const isStaleConnection = !hasNewConnection() && !hasHead && STALE_CODES.has(codeOf(error));
           // The node may close an idle connection just as the request is sent. That says nothing about its health, so
           // the request is repeated once on a new connection.
-          if (
-            !ended &&
-            open.has(channel) &&
-            !dialled() &&
-            head === undefined &&
-            STALE_CODES.has(codeOf(error))
-          ) {
+          if (isStaleConnection && !hasEnded && pool.isOpen(channel)) {
             sentMs = undefined;
-            void drop(channel);
-            channel = openChannel(target);
+            void pool.drop(channel);
+            channel = pool.openChannel(target);
             send();
-          } else end(head === undefined ? failureOf(error) : brokenBody(error, bytes));
+          } else end(hasHead ? brokenBody(error, buffer.bodyBytes()) : failureOf(error));
         },
       };
       const send = (): void => void channel.client.dispatch(outgoing, handler);
 
       const { timeoutMs = options.timeoutMs } = spec;
-      const endDeadline = startDeadline(timeoutMs + extraMs, signal, (why) =>
-        end(overdueFailure(why, stage(), timeoutMs, channel.connection?.reaching?.refusal())),
+      const endDeadline = startDeadline(timeoutMs + extraMs, signal, (cause) =>
+        end(overdueFailure(cause, stage(), timeoutMs, channel.connection?.reaching?.refusal())),
       );
       send();
     });
 
   /** Probes over the kept connection, or over a new one if the kept one is due for renewal. */
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
-    const periodMs = periodOf(target);
-    const old = take(target);
-    const { socket, begunMs = 0 } = old?.connection ?? {};
-    if (old === undefined || socket?.destroyed !== false || clock.monotonic() - begunMs < periodMs)
-      return exchange(target, spec, signal, old ?? openChannel(target));
+    const periodMs = renewalPeriodOf(target);
+    const oldChannel = pool.take(target);
+    const { socket, begunMs = 0 } = oldChannel?.connection ?? {};
+    const isRenewalDue = socket?.destroyed === false && clock.monotonic() - begunMs >= periodMs;
+    if (oldChannel === undefined || !isRenewalDue)
+      return exchange(target, spec, signal, oldChannel ?? pool.openChannel(target));
     // The old connection stays open meanwhile, because closing it would free a slot and hide a connection limit. The
     // timeout is extended by the two round trips that the TCP and TLS handshakes take.
-    const fresh = await exchange(target, spec, signal, openChannel(target), 2 * (old.tripMs ?? 0));
-    if (fresh.ok || fresh.answer !== undefined || !BLOCKED.has(fresh.failure.kind) || signal.aborted) {
-      void drop(old);
-      return fresh;
+    const newResult = await exchange(
+      target,
+      spec,
+      signal,
+      pool.openChannel(target),
+      2 * (oldChannel.tripMs ?? 0),
+    );
+    const isBlocked =
+      !newResult.ok && newResult.answer === undefined && BLOCKED_FAILURES.has(newResult.failure.kind);
+    if (!isBlocked || signal.aborted) {
+      void pool.drop(oldChannel);
+      return newResult;
     }
     // The old connection keeps its age, so each further probe begins with a new connection, too.
-    const again = await exchange(target, spec, signal, old);
-    if (again.phases.connectMs !== undefined) return again;
-    if (!again.ok || wasAcceptedButUnanswered(fresh)) return fresh;
+    const oldResult = await exchange(target, spec, signal, oldChannel);
+    if (oldResult.phases.connectMs !== undefined) return oldResult;
+    if (!oldResult.ok || wasAcceptedWithoutResponse(newResult)) return newResult;
     return {
-      ...fresh,
-      failure: probeFailure('only-old', `${fresh.failure.detail}; an old connection works`),
+      ...newResult,
+      failure: probeFailure('only-old', `${newResult.failure.detail}; an old connection works`),
     };
-  };
-
-  /** Closes the idle connections to a server; false if there are none. */
-  const closeIdle = (server: string): boolean => {
-    const held = [...idle].filter(([, channel]) => channel.server === server);
-    for (const [key, channel] of held) {
-      idle.delete(key);
-      void drop(channel);
-    }
-    return held.length > 0;
   };
 
   const probe: HttpProbe['probe'] = async (target, spec, signal) => {
     const result = await probeRenewing(target, spec, signal);
-    if (signal.aborted || !wasAcceptedButUnanswered(result)) return result;
+    if (signal.aborted || !wasAcceptedWithoutResponse(result)) return result;
     // The server may be blocked by one of our idle connections, even by that of another check.
     const server = serverOf(target);
-    if (!closeIdle(server)) return result;
-    const alone = await exchange(target, spec, signal, openChannel(target));
-    if (!alone.ok && alone.answer === undefined) return result;
-    serialServers.add(server);
-    closeIdle(server);
-    return alone;
+    if (!pool.closeIdle(server)) return result;
+    const exclusiveResult = await exchange(target, spec, signal, pool.openChannel(target));
+    if (!exclusiveResult.ok && exclusiveResult.answer === undefined) return result;
+    pool.markSerial(server);
+    return exclusiveResult;
   };
 
-  return {
-    probe,
-    close: async () => {
-      idle.clear();
-      await Promise.all([...open].map(drop));
-    },
-  };
+  return { probe, close: pool.close };
 };

@@ -16,13 +16,13 @@ const ldapRequest = Buffer.concat([
 type Element = { readonly tag: number; readonly body: Buffer; readonly rest: Buffer };
 
 /** Parses the first BER element: tag, length (short or long form) and body. Undefined if it is incomplete. */
-const first = (bytes: Buffer = Buffer.alloc(0)): Element | undefined => {
-  const [tag, short] = bytes;
-  if (tag === undefined || short === undefined) return undefined;
-  const more = short > 0x80 ? short - 0x80 : 0;
-  if (more > 4 || bytes.length < 2 + more) return undefined;
-  const start = 2 + more;
-  const end = start + (more === 0 ? short : bytes.readUIntBE(2, more));
+const firstElement = (bytes: Buffer = Buffer.alloc(0)): Element | undefined => {
+  const [tag, lengthByte] = bytes;
+  if (tag === undefined || lengthByte === undefined) return undefined;
+  const extraLengthBytes = lengthByte > 0x80 ? lengthByte - 0x80 : 0;
+  if (extraLengthBytes > 4 || bytes.length < 2 + extraLengthBytes) return undefined;
+  const start = 2 + extraLengthBytes;
+  const end = start + (extraLengthBytes === 0 ? lengthByte : bytes.readUIntBE(2, extraLengthBytes));
   return end > bytes.length
     ? undefined
     : { tag, body: bytes.subarray(start, end), rest: bytes.subarray(end) };
@@ -34,13 +34,13 @@ const SEARCH_RESULT_DONE = 0x65;
 
 /** Returns the body of the SearchResultDone message; undefined until it has arrived. */
 const resultIn = (received: Buffer): Buffer | undefined => {
-  let left = received;
-  for (let read = 0; read < MESSAGES_MAX; read += 1) {
-    const message = first(left);
+  let remaining = received;
+  for (let count = 0; count < MESSAGES_MAX; count += 1) {
+    const message = firstElement(remaining);
     if (message === undefined) return undefined;
-    const operation = first(first(message.body)?.rest);
+    const operation = firstElement(firstElement(message.body)?.rest);
     if (operation?.tag === SEARCH_RESULT_DONE) return operation.body;
-    left = message.rest;
+    remaining = message.rest;
   }
   return undefined;
 };
@@ -54,14 +54,17 @@ const BUSY: ReadonlyMap<number, string> = new Map([
 /** Returns the error in the search result; undefined if the search succeeded. */
 const ldapError = (received: Buffer): Refusal | undefined => {
   const result = resultIn(received);
-  const code = result && first(result);
+  const code = result && firstElement(result);
   if (code === undefined) return { text: 'not an LDAP answer', isForAll: false };
-  const number = code.body[0] ?? 0;
-  if (number === 0) return undefined;
+  const resultCode = code.body[0] ?? 0;
+  if (resultCode === 0) return undefined;
   // An LDAPResult has the resultCode, the matchedDN and the diagnosticMessage, in that order.
-  const serverMessage = first(first(code.rest)?.rest)?.body.toString('utf8');
-  const busy = BUSY.get(number);
-  return { text: serverMessage || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
+  const serverMessage = firstElement(firstElement(code.rest)?.rest)?.body.toString('utf8');
+  const busyText = BUSY.get(resultCode);
+  return {
+    text: serverMessage || (busyText ?? `LDAP result ${resultCode}`),
+    isForAll: busyText !== undefined,
+  };
 };
 
 export const handshake = (): Handshake => ({

@@ -4,7 +4,7 @@ import { type Handshake, readText } from './handshake.ts';
 import { hasOwnPattern, lineValues } from './http-answer.ts';
 
 export const handshake = (spec: Check<'line'>): Handshake => ({
-  request: Buffer.from(spec.send.map((one) => `${one}\r\n`).join('')),
+  request: Buffer.from(spec.send.map((line) => `${line}\r\n`).join('')),
   hasOwnPattern: hasOwnPattern(spec),
   read: (received) => {
     const text = received.toString('utf8');

@@ -1,7 +1,7 @@
 /** Masks a check's credentials in its answers, because some endpoints echo the request headers. */
 
 /** Shorter values are not masked, because an answer may contain them by chance. */
-const LEAST_CHARS = 8;
+const MIN_SECRET_CHARS = 8;
 
 export type Mask = {
   readonly text: (text: string) => string;
@@ -25,36 +25,41 @@ const characterOf = (match: readonly (string | undefined)[]): string => {
 const unescaped = (text: string): string => text.replace(ESCAPE, (...match) => characterOf(match));
 
 /** Maps each index of `unescaped(text)`, including its length, to the corresponding index in `text`. */
-const placesIn = (text: string): readonly number[] => {
-  const places: number[] = [];
+const originalIndexes = (text: string): readonly number[] => {
+  const indexes: number[] = [];
   let next = 0;
   for (const match of text.matchAll(ESCAPE)) {
-    while (next <= match.index) places.push(next++);
+    for (; next <= match.index; next += 1) indexes.push(next);
     next = match.index + match[0].length + 1 - characterOf(match).length;
   }
-  while (next <= text.length) places.push(next++);
-  return places;
+  for (; next <= text.length; next += 1) indexes.push(next);
+  return indexes;
 };
 
-const withoutEscaped = (text: string, secrets: readonly string[]): string => {
+/** Finds the secrets in the unescaped text, and masks the corresponding parts of the original. */
+const maskEscapedSecrets = (text: string, secrets: readonly string[]): string => {
   const plain = unescaped(text);
   const spans: (readonly [number, number])[] = [];
   for (const secret of secrets)
-    for (let at = plain.indexOf(secret); at !== -1; at = plain.indexOf(secret, at + secret.length))
-      spans.push([at, at + secret.length]);
+    for (
+      let index = plain.indexOf(secret);
+      index !== -1;
+      index = plain.indexOf(secret, index + secret.length)
+    )
+      spans.push([index, index + secret.length]);
   if (spans.length === 0) return text;
-  const places = placesIn(text);
+  const indexes = originalIndexes(text);
   let output = '';
-  let done = 0;
+  let copiedUpTo = 0;
   for (const [from, to] of spans.toSorted(([a], [b]) => a - b)) {
-    if (from >= done) output += `${text.slice(places[done], places[from])}***`;
-    done = Math.max(done, to);
+    if (from >= copiedUpTo) output += `${text.slice(indexes[copiedUpTo], indexes[from])}***`;
+    copiedUpTo = Math.max(copiedUpTo, to);
   }
-  return `${output}${text.slice(places[done])}`;
+  return `${output}${text.slice(indexes[copiedUpTo])}`;
 };
 
 /** `user:password` and the password of a value such as `Basic dXNlcjpwYXNzd29yZA==`. */
-const loginIn = (value: string): readonly string[] => {
+const basicAuthSecrets = (value: string): readonly string[] => {
   const login = Buffer.from(/^Basic +(\S+)$/iu.exec(value)?.[1] ?? '', 'base64').toString('latin1');
   return [login, login.slice(login.indexOf(':') + 1)];
 };
@@ -62,13 +67,18 @@ const loginIn = (value: string): readonly string[] => {
 export const createMask = (headers: Readonly<Record<string, string>>): Mask => {
   // Of `Bearer TOKEN` or `session="TOKEN"; theme=dark`, an endpoint may repeat the token alone, and without its padding.
   const secrets = Object.values(headers)
-    .flatMap((value) => [value, ...value.split(/[\s,;"]+/u), ...loginIn(value)])
+    .flatMap((value) => [value, ...value.split(/[\s,;"]+/u), ...basicAuthSecrets(value)])
     .flatMap((part) => [part, part.slice(part.indexOf('=') + 1), part.replace(/={1,2}$/u, '')])
-    .filter(({ length }) => length >= LEAST_CHARS);
+    .filter(({ length }) => length >= MIN_SECRET_CHARS);
   if (secrets.length === 0) return { text: (output) => output, bytes: (bytes) => bytes };
   // A secret may contain something that looks like an escape, and be echoed with that decoded or escaped again.
-  const plain = [...new Set(secrets.flatMap((secret) => [secret.replaceAll('+', ' '), unescaped(secret)]))];
+  const unescapedSecrets = [
+    ...new Set(secrets.flatMap((secret) => [secret.replaceAll('+', ' '), unescaped(secret)])),
+  ];
   const text: Mask['text'] = (output) =>
-    secrets.reduce((left, secret) => left.replaceAll(secret, '***'), withoutEscaped(output, plain));
+    secrets.reduce(
+      (masked, secret) => masked.replaceAll(secret, '***'),
+      maskEscapedSecrets(output, unescapedSecrets),
+    );
   return { text, bytes: (bytes) => Buffer.from(text(bytes.toString('latin1')), 'latin1') };
 };

@@ -17,7 +17,7 @@ const TABLE_HEAD = /^(?:# )?([\w-]+(?:,[\w-]*)+)\r?\n/u;
 /** A quoted cell may contain commas, and doubles each quote (RFC 4180). */
 const CELL = /(?:"((?:[^"]|"")*)"|([^,]*))(?:,|$)/guy;
 
-const headOf = (text: string): string | undefined => TABLE_HEAD.exec(text.slice(0, LINE_CHARS))?.[1];
+const csvHeaderOf = (text: string): string | undefined => TABLE_HEAD.exec(text.slice(0, LINE_CHARS))?.[1];
 
 const cellsOf = (row: string): readonly string[] =>
   !row.includes('"')
@@ -31,7 +31,7 @@ export type Sample = {
   readonly value: string;
 };
 
-function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
+function* csvSamples(text: string, head: string, name: string): Generator<Sample> {
   const columns = head.split(',');
   const column = columns.indexOf(name);
   if (column === -1) return;
@@ -48,21 +48,21 @@ function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
   }
 }
 
-function* linesOf(text: string, name: string): Generator<Sample> {
+function* metricSamples(text: string, name: string): Generator<Sample> {
   for (const line of text.split('\n')) {
     if (!line.startsWith(name) || line.length > LINE_CHARS) continue;
-    const [, metric, own = '', value] = SAMPLE.exec(line) ?? [];
-    if (metric === name && value !== undefined) yield { line, labels: labelsOf(own), value };
+    const [, metric, labelText = '', value] = SAMPLE.exec(line) ?? [];
+    if (metric === name && value !== undefined) yield { line, labels: labelsOf(labelText), value };
   }
 }
 
 /** The samples with the name and labels of `selector`: `up` or `up{job="db"}`. They may have more labels. */
 export function* samplesOf(text: string, selector: string): Generator<Sample> {
   const [name = '', labels = ''] = selector.split('{', 2);
-  const wanted = [...labelsOf(labels)];
-  const head = headOf(text);
-  for (const sample of head === undefined ? linesOf(text, name) : rowsOf(text, head, name))
-    if (wanted.every(([label, content]) => sample.labels.get(label) === content)) yield sample;
+  const requiredLabels = [...labelsOf(labels)];
+  const head = csvHeaderOf(text);
+  for (const sample of head === undefined ? metricSamples(text, name) : csvSamples(text, head, name))
+    if (requiredLabels.every(([label, content]) => sample.labels.get(label) === content)) yield sample;
 }
 
 /**
@@ -70,7 +70,7 @@ export function* samplesOf(text: string, selector: string): Generator<Sample> {
  * why the backend is down.
  */
 export const shownSamples = (text: string, selector: string): readonly Sample[] => [
-  ...samplesOf(text, headOf(text) === undefined ? selector : selector.replace(/\{.*/u, '')),
+  ...samplesOf(text, csvHeaderOf(text) === undefined ? selector : selector.replace(/\{.*/u, '')),
 ];
 
 /** Returns the value of the first sample that matches `selector`; undefined if there is none. */

@@ -11,7 +11,7 @@ type Value = string | number | boolean | null;
 const HEADER_BYTES = 16;
 const OP_MSG = 2013;
 /** The header is followed by four bytes of flags and the section kind, which is 0 for a document. */
-const DOCUMENT_AT = HEADER_BYTES + 5;
+const DOCUMENT_OFFSET = HEADER_BYTES + 5;
 
 const int32 = (value: number): Buffer => {
   const bytes = Buffer.alloc(4);
@@ -29,7 +29,7 @@ const COMMAND = Buffer.concat([
 ]);
 
 const helloRequest = Buffer.concat([
-  int32(DOCUMENT_AT + 4 + COMMAND.length + 1),
+  int32(DOCUMENT_OFFSET + 4 + COMMAND.length + 1),
   int32(0),
   int32(0),
   int32(OP_MSG),
@@ -40,53 +40,53 @@ const helloRequest = Buffer.concat([
 ]);
 
 /** More than the number of members that a replica set can have. */
-const MOST_TEXTS = 100;
+const MAX_ARRAY_STRINGS = 100;
 
 /** Counts the leading strings of the BSON array at `start`. Each has a type byte, its index as a name, and a length. */
-const textsIn = (bytes: Buffer, start: number): number => {
+const countStrings = (bytes: Buffer, start: number): number => {
   let count = 0;
-  for (let at = start + 4; bytes[at] === 2 && count < MOST_TEXTS; count += 1) {
-    const lengthAt = at + String(count).length + 2;
-    at = lengthAt + 4 + bytes.readUInt32LE(lengthAt);
+  for (let offset = start + 4; bytes[offset] === 2 && count < MAX_ARRAY_STRINGS; count += 1) {
+    const lengthOffset = offset + String(count).length + 2;
+    offset = lengthOffset + 4 + bytes.readUInt32LE(lengthOffset);
   }
   return count;
 };
 
 /** Readers by BSON type. Each returns the length in bytes and, if useful, a value. An array gives its string count. */
-const TYPES: Readonly<
-  Record<number, (bytes: Buffer, at: number) => readonly [length: number, value?: Value]>
+const BSON_READERS: Readonly<
+  Record<number, (bytes: Buffer, offset: number) => readonly [length: number, value?: Value]>
 > = {
-  1: (bytes, at) => [8, bytes.readDoubleLE(at)],
-  2: (bytes, at) => {
-    const length = bytes.readInt32LE(at);
-    return [4 + length, bytes.toString('utf8', at + 4, at + 3 + length)];
+  1: (bytes, offset) => [8, bytes.readDoubleLE(offset)],
+  2: (bytes, offset) => {
+    const length = bytes.readInt32LE(offset);
+    return [4 + length, bytes.toString('utf8', offset + 4, offset + 3 + length)];
   },
-  3: (bytes, at) => [bytes.readInt32LE(at)],
-  4: (bytes, at) => [bytes.readInt32LE(at), textsIn(bytes, at)],
-  5: (bytes, at) => [5 + bytes.readInt32LE(at)],
+  3: (bytes, offset) => [bytes.readInt32LE(offset)],
+  4: (bytes, offset) => [bytes.readInt32LE(offset), countStrings(bytes, offset)],
+  5: (bytes, offset) => [5 + bytes.readInt32LE(offset)],
   7: () => [12],
-  8: (bytes, at) => [1, bytes[at] === 1],
+  8: (bytes, offset) => [1, bytes[offset] === 1],
   9: () => [8],
   10: () => [0, null],
-  16: (bytes, at) => [4, bytes.readInt32LE(at)],
+  16: (bytes, offset) => [4, bytes.readInt32LE(offset)],
   17: () => [8],
-  18: (bytes, at) => [8, Number(bytes.readBigInt64LE(at))],
+  18: (bytes, offset) => [8, Number(bytes.readBigInt64LE(offset))],
 };
 
 /** Returns the top-level values of the document. The bytes are untrusted, so parsing stops at the first error. */
 const documentValues = (bytes: Buffer): Readonly<Record<string, Value>> => {
   const values = new Map<string, Value>();
-  let at = DOCUMENT_AT + 4;
-  while (at < bytes.length) {
-    const nameEnd = bytes.indexOf(0, at + 1);
-    const read = TYPES[bytes[at] ?? 0];
+  let offset = DOCUMENT_OFFSET + 4;
+  while (offset < bytes.length) {
+    const nameEnd = bytes.indexOf(0, offset + 1);
+    const read = BSON_READERS[bytes[offset] ?? 0];
     if (nameEnd === -1 || read === undefined) break;
-    const name = bytes.toString('utf8', at + 1, nameEnd);
+    const name = bytes.toString('utf8', offset + 1, nameEnd);
     try {
       const [length, value] = read(bytes, nameEnd + 1);
       if (length < 0) break;
       if (value !== undefined) values.set(name, value);
-      at = nameEnd + 1 + length;
+      offset = nameEnd + 1 + length;
     } catch {
       break;
     }

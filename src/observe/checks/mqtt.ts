@@ -7,7 +7,7 @@ const CONNECT = Buffer.from([0x10, 12, 0, 4, ...Buffer.from('MQTT'), 4, 2, 0, 10
 const DISCONNECT = Buffer.from([0xe0, 0]);
 
 const CONNACK = 0x20;
-const ANSWER_BYTES = 4;
+const CONNACK_BYTES = 4;
 const UNAVAILABLE = 3;
 
 /** A refused login counts as healthy, because it shows that the broker can check logins. */
@@ -18,6 +18,6 @@ const mqttError = (received: Buffer): Refusal | undefined => {
 
 export const handshake = (): Handshake => ({
   request: Buffer.concat([CONNECT, DISCONNECT]),
-  isWhole: (received) => received.length >= ANSWER_BYTES,
+  isWhole: (received) => received.length >= CONNACK_BYTES,
   read: readError(mqttError, ANSWERS_LOGINS),
 });

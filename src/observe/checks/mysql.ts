@@ -6,10 +6,10 @@ import { type Check, LOGGED_IN } from '../../model/checks/kinds.ts';
 import { type Handshake, type Refusal, readText, refusal } from './handshake.ts';
 
 /** Builds a packet: a three-byte length, the sequence number, and the payload. */
-const message = (number: number, body: Buffer): Buffer => {
+const buildPacket = (sequence: number, body: Buffer): Buffer => {
   const head = Buffer.alloc(4);
   head.writeUIntLE(body.length, 0, 3);
-  head.writeUInt8(number, 3);
+  head.writeUInt8(sequence, 3);
   return Buffer.concat([head, body]);
 };
 
@@ -29,87 +29,104 @@ const mysqlLogin = (kind: Check<'mysql'>['kind']): Buffer => {
   head.writeUInt32LE(CAPABILITIES, 0);
   head.writeUInt32LE(0xff_ffff, 4);
   head.writeUInt8(UTF8, 8);
-  return message(1, Buffer.concat([head, Buffer.from(`plasmatop\0\0${PLUGINS[kind]}\0`)]));
+  return buildPacket(1, Buffer.concat([head, Buffer.from(`plasmatop\0\0${PLUGINS[kind]}\0`)]));
 };
 
 const QUERY = '\x03';
-const QUIT = message(0, Buffer.from([1]));
+const QUIT = buildPacket(0, Buffer.from([1]));
 
 /** The variables from which `role` is derived. */
 const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
 
 /** Neither query needs a privilege. */
 const queries = (names: readonly string[]): readonly Buffer[] => {
-  const wanted = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
-  const list = wanted.map((name) => `'${name}'`).join(', ');
-  return ['variables', 'status'].map((which) =>
-    message(0, Buffer.from(`${QUERY}show global ${which} where variable_name in (${list})`)),
+  const variables = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
+  const list = variables.map((name) => `'${name}'`).join(', ');
+  return ['variables', 'status'].map((category) =>
+    buildPacket(0, Buffer.from(`${QUERY}show global ${category} where variable_name in (${list})`)),
   );
 };
 
-type Message = { readonly number: number; readonly body: Buffer };
+type Packet = { readonly sequence: number; readonly body: Buffer };
 
 /** A normal answer has about 20 packets. The limit keeps a flood of tiny ones from blocking the event loop. */
-const MESSAGES_MAX = 200;
+const PACKETS_MAX = 200;
 
-const messagesIn = (received: Buffer): readonly Message[] => {
-  const messages: Message[] = [];
-  let at = 0;
-  while (at + 4 <= received.length && messages.length < MESSAGES_MAX) {
-    const end = at + 4 + received.readUIntLE(at, 3);
+const parsePackets = (received: Buffer): readonly Packet[] => {
+  const packets: Packet[] = [];
+  let offset = 0;
+  while (offset + 4 <= received.length && packets.length < PACKETS_MAX) {
+    const end = offset + 4 + received.readUIntLE(offset, 3);
     if (end > received.length) break;
-    messages.push({ number: received.readUInt8(at + 3), body: received.subarray(at + 4, end) });
-    at = end;
+    packets.push({ sequence: received.readUInt8(offset + 3), body: received.subarray(offset + 4, end) });
+    offset = end;
   }
-  return messages;
+  return packets;
 };
 
-const isOk = ({ body }: Message): boolean => body[0] === 0;
-const isError = ({ body }: Message): boolean => body[0] === 0xff;
+const isOk = ({ body }: Packet): boolean => body[0] === 0;
+const isError = ({ body }: Packet): boolean => body[0] === 0xff;
 /** An EOF packet ends the columns and the rows of a result set. Before the login, 0xfe is an AuthSwitchRequest. */
-const isEnd = ({ body }: Message): boolean => body[0] === 0xfe;
+const isEof = ({ body }: Packet): boolean => body[0] === 0xfe;
 
-/** Splits the packets at the OK of the login. The second part is undefined until the login has succeeded. */
-const parts = (received: Buffer): readonly [readonly Message[], readonly Message[] | undefined] => {
-  const messages = messagesIn(received);
-  const at = messages.findIndex(isOk);
-  return at === -1 ? [messages, undefined] : [messages.slice(0, at), messages.slice(at + 1)];
+type PacketsByPhase = {
+  readonly loginPackets: readonly Packet[];
+  /** Undefined until the login has succeeded. */
+  readonly queryPackets?: readonly Packet[];
+};
+
+/** Splits the packets at the OK of the login. */
+const splitAtLogin = (received: Buffer): PacketsByPhase => {
+  const packets = parsePackets(received);
+  const okIndex = packets.findIndex(isOk);
+  if (okIndex === -1) return { loginPackets: packets };
+  return { loginPackets: packets.slice(0, okIndex), queryPackets: packets.slice(okIndex + 1) };
 };
 
 /** Returns all packets that are due after the login request: an empty password for each switch, then the queries. */
 const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
-  const [before, after] = parts(received);
-  const empty = before.filter(isEnd).map(({ number }) => message((number + 1) % 256, Buffer.alloc(0)));
-  return after === undefined ? empty : [...empty, ...queries(names), QUIT];
+  const { loginPackets, queryPackets } = splitAtLogin(received);
+  const emptyPasswords = loginPackets
+    .filter(isEof)
+    .map(({ sequence }) => buildPacket((sequence + 1) % 256, Buffer.alloc(0)));
+  return queryPackets === undefined ? emptyPasswords : [...emptyPasswords, ...queries(names), QUIT];
 };
 
 /** The answer has two result sets with two EOF packets each. */
-const ENDS = 4;
+const EXPECTED_EOF_PACKETS = 4;
 
-const isWholeMysql = (received: Buffer): boolean => {
-  const [before, after = []] = parts(received);
-  return [...before, ...after].some(isError) || after.filter(isEnd).length >= ENDS;
+const isResponseComplete = (received: Buffer): boolean => {
+  const { loginPackets, queryPackets = [] } = splitAtLogin(received);
+  return (
+    [...loginPackets, ...queryPackets].some(isError) ||
+    queryPackets.filter(isEof).length >= EXPECTED_EOF_PACKETS
+  );
 };
 
 /** The error numbers that affect all clients: too many connections, shutdown, out of memory, and out of threads. */
-const FOR_ALL = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
+const SERVER_WIDE_ERRORS = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
 
 /** Returns the server's error, such as "Too many connections"; undefined if the login and the queries succeeded. */
 const mysqlError = (received: Buffer): Refusal | undefined => {
-  const [before, after] = parts(received);
-  const error = [...before, ...(after ?? [])].find(isError);
+  const { loginPackets, queryPackets } = splitAtLogin(received);
+  const error = [...loginPackets, ...(queryPackets ?? [])].find(isError);
   if (error === undefined)
-    return after === undefined ? { text: 'not a MariaDB or MySQL answer', isForAll: false } : undefined;
+    return queryPackets === undefined
+      ? { text: 'not a MariaDB or MySQL answer', isForAll: false }
+      : undefined;
   if (error.body.length < 3) return { text: 'an error without a message', isForAll: false };
   // After the handshake, the message starts with "#" and a five-character SQLSTATE.
   const text = error.body.toString('utf8', 3).replace(/^#.{5}/u, '');
-  return { text, isForAll: FOR_ALL.has(error.body.readUInt16LE(1)) };
+  return { text, isForAll: SERVER_WIDE_ERRORS.has(error.body.readUInt16LE(1)) };
 };
 
 /** Reads the name and the value of a row. Each has a one-byte length prefix, which holds for up to 250 bytes. */
-const cellsOf = ({ body }: Message): readonly [string, string] => {
-  const split = 1 + (body[0] ?? 0);
-  return [body.toString('utf8', 1, split), body.toString('utf8', split + 1, split + 1 + (body[split] ?? 0))];
+const cellsOf = ({ body }: Packet): readonly [string, string] => {
+  const nameEnd = 1 + (body[0] ?? 0);
+  return [
+    body.toString('utf8', 1, nameEnd),
+    body.toString('utf8', nameEnd + 1, nameEnd + 1 + (body[nameEnd] ?? 0)),
+  ];
 };
 
 /** A member of a Galera cluster has no role: all are equal. */
@@ -128,11 +145,12 @@ const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
  * variables of such a server are dropped, because MariaDB would report "Disconnected" in them.
  */
 const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
-  const [, after = []] = parts(received);
-  let ends = 0;
-  const rows = after.filter((one) => {
-    if (isEnd(one)) ends += 1;
-    return ends % 2 === 1 && !isEnd(one);
+  const { queryPackets = [] } = splitAtLogin(received);
+  // The rows of each result set lie between its first and its second EOF packet.
+  let eofCount = 0;
+  const rows = queryPackets.filter((packet) => {
+    if (isEof(packet)) eofCount += 1;
+    return eofCount % 2 === 1 && !isEof(packet);
   });
   const values = new Map(rows.map(cellsOf).map(([name, value]) => [name.toLowerCase(), value]));
   const role = roleOf(values);
@@ -145,17 +163,17 @@ export const handshake = (spec: Check<'mysql'>): Handshake => {
   return {
     request: mysqlLogin(spec.kind),
     replies: (received) => mysqlReplies(received, names),
-    isWhole: isWholeMysql,
+    isWhole: isResponseComplete,
     read: (received) => {
       const error = mysqlError(received);
       if (error !== undefined) return refusal(error);
       const values = mysqlValues(received);
-      const wanted = spec.fields.flatMap(({ name }) => {
+      const fieldValues = spec.fields.flatMap(({ name }) => {
         const value = values.get(name.toLowerCase());
         return value === undefined ? [] : [[name, value]];
       });
       const text = names.length === 0 ? LOGGED_IN : `has no ${names.join(', ')}`;
-      return readText(spec, text, Object.fromEntries(wanted));
+      return readText(spec, text, Object.fromEntries(fieldValues));
     },
   };
 };

@@ -18,40 +18,49 @@ const MESSAGES_MAX = 100;
 /** Each message has a type letter, an int32 length that includes itself, and a body. */
 const messagesIn = (received: Buffer): readonly Message[] => {
   const messages: Message[] = [];
-  let at = 0;
-  while (at + 5 <= received.length && messages.length < MESSAGES_MAX) {
-    const end = at + 1 + Math.max(4, received.readInt32BE(at + 1));
+  let offset = 0;
+  while (offset + 5 <= received.length && messages.length < MESSAGES_MAX) {
+    const end = offset + 1 + Math.max(4, received.readInt32BE(offset + 1));
     if (end > received.length) break;
-    messages.push({ type: received.toString('latin1', at, at + 1), body: received.subarray(at + 5, end) });
-    at = end;
+    messages.push({
+      type: received.toString('latin1', offset, offset + 1),
+      body: received.subarray(offset + 5, end),
+    });
+    offset = end;
   }
   return messages;
 };
 
 /** True for an authentication request. Code 0 is AuthenticationOk, which requests nothing. */
-const isRequest = ({ type, body }: Message): boolean => type === 'R' && body.some((byte) => byte !== 0);
+const isAuthenticationRequest = ({ type, body }: Message): boolean =>
+  type === 'R' && body.some((byte) => byte !== 0);
 
 /** The answer to a StartupMessage ends with a request for a password, an ErrorResponse, or ReadyForQuery. */
-const isWholeLogin = (received: Buffer): boolean =>
-  messagesIn(received).some((message) => isRequest(message) || 'EZ'.includes(message.type));
+const isLoginResponseComplete = (received: Buffer): boolean =>
+  messagesIn(received).some((message) => isAuthenticationRequest(message) || 'EZ'.includes(message.type));
 
 /** The SQLSTATE classes that affect all clients: insufficient resources (53) and operator intervention (57). */
-const FOR_ALL = /^5[37]/u;
+const SERVER_WIDE_SQLSTATE = /^5[37]/u;
 
 /** Returns the server's error, such as "the database system is starting up"; undefined if a login is possible. */
 const loginError = (received: Buffer): Refusal | undefined => {
   const error = messagesIn(received).find(({ type }) => type === 'E');
   if (error === undefined)
-    return isWholeLogin(received) ? undefined : { text: 'not a PostgreSQL answer', isForAll: false };
+    return isLoginResponseComplete(received)
+      ? undefined
+      : { text: 'not a PostgreSQL answer', isForAll: false };
   // The fields of an ErrorResponse end with a zero byte, and begin with a letter: M is the message, C the SQLSTATE code.
   const fields = error.body.toString('utf8').split('\0');
   const field = (letter: string): string | undefined =>
-    fields.find((one) => one.startsWith(letter))?.slice(1);
-  return { text: field('M') ?? 'an error without a message', isForAll: FOR_ALL.test(field('C') ?? '') };
+    fields.find((entry) => entry.startsWith(letter))?.slice(1);
+  return {
+    text: field('M') ?? 'an error without a message',
+    isForAll: SERVER_WIDE_SQLSTATE.test(field('C') ?? ''),
+  };
 };
 
 export const handshake = (): Handshake => ({
   request: loginRequest,
-  isWhole: isWholeLogin,
+  isWhole: isLoginResponseComplete,
   read: readError(loginError, ASKS_FOR_PASSWORD),
 });

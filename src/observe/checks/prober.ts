@@ -85,7 +85,7 @@ export const createProber = (options: ProberOptions): Prober => {
   let http: Promise<HttpProbe> | undefined;
   const dialler = createDialler({ ...options, routeTo });
 
-  const commands = new Map<NodeName, PQueue>();
+  const commandQueues = new Map<NodeName, PQueue>();
 
   const dispatch = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
     const { spec } = target;
@@ -99,11 +99,11 @@ export const createProber = (options: ProberOptions): Prober => {
       case 'dns':
         return probeDns(target, spec, { timeoutMs, clock, random, dialler }, signal);
       case 'command': {
-        const queue = commands.get(target.node) ?? new PQueue();
-        const link = options.link?.(target.node);
-        queue.concurrency = link?.spareChannels() ?? 1;
-        commands.set(target.node, queue);
-        return queue.add(() => probeCommand(spec, link, clock, signal));
+        const queue = commandQueues.get(target.node) ?? new PQueue();
+        const connection = options.link?.(target.node);
+        queue.concurrency = connection?.spareChannels() ?? 1;
+        commandQueues.set(target.node, queue);
+        return queue.add(() => probeCommand(spec, connection, clock, signal));
       }
       default: {
         const handshake = spec.kind === 'tcp' ? undefined : handshakeOf(spec);
@@ -113,24 +113,28 @@ export const createProber = (options: ProberOptions): Prober => {
   };
 
   const attempt = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
-    const watch = startStopwatch(clock);
+    const stopwatch = startStopwatch(clock);
     try {
       const result = await dispatch(target, signal);
-      // Parse the answer once here, so that the judge, the poller and discovery never get one that makes them throw.
-      const read = tryRead(() => result.answer && readAnswer(target.spec, result));
-      return read.ok ? result : unreadResult(result, read.why);
+      // Parse the response once here, so that later stages never get one that makes them throw.
+      const parsed = tryRead(() => result.answer && readAnswer(target.spec, result));
+      return parsed.ok ? result : unreadResult(result, parsed.why);
     } catch (error) {
       // The host or path is invalid. That is an error in the target, and must not end the console.
-      return watch.result({ failure: failureOf(error) });
+      return stopwatch.result({ failure: failureOf(error) });
     }
   };
-  const byRoute = createRoutes(options.knownRoutes ?? new WeakMap(), (node) => options.link?.(node), clock);
+  const probeByRoute = createRoutes(
+    options.knownRoutes ?? new WeakMap(),
+    (node) => options.link?.(node),
+    clock,
+  );
 
   return {
     probe: (target, signal) =>
       target.spec.kind === 'command'
         ? attempt(target, signal)
-        : byRoute(target, (to) => attempt(to, signal), signal),
+        : probeByRoute(target, (routedTarget) => attempt(routedTarget, signal), signal),
     close: async () => {
       await (await http)?.close();
     },

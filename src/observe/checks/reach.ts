@@ -19,40 +19,43 @@ export type Reaching = {
   readonly refusal: () => unknown;
 };
 
-type Ends<T> = { readonly onReached: (reached: T) => void; readonly onFailed: (error: unknown) => void };
+type ConnectCallbacks<T> = {
+  readonly onReached: (connection: T) => void;
+  readonly onFailed: (error: unknown) => void;
+};
 
-type Steps<T> = Ends<T> & {
+type ConnectOptions<T> = ConnectCallbacks<T> & {
   readonly host: string;
   /** Called when a name has been looked up; not called for an address. */
   readonly onResolved: () => void;
   /**
-   * Tries one address and calls one of `ends`, but not before it has returned. The function that it returns closes the
-   * attempt; it is called once, unless this attempt is the one that reached the host.
+   * Tries one address and calls one of `callbacks`, but not before it has returned. The function that it returns
+   * closes the attempt; it is called once, unless this attempt is the one that reached the host.
    */
-  readonly attempt: (to: LookupAddress, ends: Ends<T>) => () => void;
+  readonly attempt: (to: LookupAddress, callbacks: ConnectCallbacks<T>) => () => void;
 };
 
 const isRefusal = (error: unknown): boolean => codeOf(error) === 'ECONNREFUSED';
 
 /** Tries the addresses of the host in the order of the resolver, until one is reached or all have failed. */
-export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Steps<T>): Reaching => {
-  const running = new Set<() => void>();
+export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: ConnectOptions<T>): Reaching => {
+  const runningAttempts = new Set<() => void>();
   const errors: unknown[] = [];
-  let untried: readonly LookupAddress[] = [];
+  let untriedAddresses: readonly LookupAddress[] = [];
   let hasEnded = false;
-  let stopWaiting = (): void => {};
+  let cancelNextAttempt = (): void => {};
 
   const stop = (): void => {
     hasEnded = true;
-    stopWaiting();
-    for (const close of running) close();
-    running.clear();
+    cancelNextAttempt();
+    for (const close of runningAttempts) close();
+    runningAttempts.clear();
   };
 
   const fail = (error: unknown): void => {
     errors.push(error);
-    if (untried.length > 0) tryNext();
-    else if (running.size === 0) {
+    if (untriedAddresses.length > 0) tryNext();
+    else if (runningAttempts.size === 0) {
       hasEnded = true;
       // Other errors may come from addresses that this host cannot use, such as IPv6 without a route.
       onFailed(errors.find(isRefusal) ?? errors.at(-1));
@@ -60,25 +63,25 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
   };
 
   const tryNext = (): void => {
-    stopWaiting();
-    const [address, ...others] = untried;
+    cancelNextAttempt();
+    const [address, ...laterAddresses] = untriedAddresses;
     if (address === undefined) return;
-    untried = others;
-    if (others.length > 0) stopWaiting = afterServed(NEXT_ADDRESS_MS, tryNext);
+    untriedAddresses = laterAddresses;
+    if (laterAddresses.length > 0) cancelNextAttempt = afterServed(NEXT_ADDRESS_MS, tryNext);
     try {
       const close = attempt(address, {
-        onReached: (reached) => {
-          if (!running.delete(close)) return;
+        onReached: (connection) => {
+          if (!runningAttempts.delete(close)) return;
           stop();
-          onReached(reached);
+          onReached(connection);
         },
         onFailed: (error) => {
-          if (!running.delete(close)) return;
+          if (!runningAttempts.delete(close)) return;
           close();
           fail(error);
         },
       });
-      running.add(close);
+      runningAttempts.add(close);
     } catch (error) {
       fail(error);
     }
@@ -88,7 +91,7 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
   lookup(host, { all: true }, (error, addresses) => {
     if (hasEnded) return;
     if (isIP(host) === 0) onResolved();
-    untried = addresses ?? [];
+    untriedAddresses = addresses ?? [];
     if (error) fail(error);
     else tryNext();
   });
@@ -98,9 +101,9 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 /** The ssh connection of a node, for ports that only the node can reach. */
 export type Route = Pick<Link, 'forward' | 'state' | 'isIndirect'>;
 
-type TcpSteps = Omit<Steps<Socket>, 'attempt'> & Destination;
+type TcpConnectOptions = Omit<ConnectOptions<Socket>, 'attempt'> & Destination;
 
-const CODE_OF: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
+const ERROR_CODES: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
   refused: 'ECONNREFUSED',
   timeout: 'ETIMEDOUT',
   unreachable: 'EHOSTUNREACH',
@@ -111,37 +114,37 @@ const CODE_OF: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
  * a dead jump host, which says nothing about the node behind it.
  */
 const errorOf = ({ kind, detail, remedy, atJump }: SshFailure): Error => {
-  const code = (atJump ? undefined : CODE_OF[kind]) ?? NO_ROUTE_CODE;
+  const code = (atJump ? undefined : ERROR_CODES[kind]) ?? NO_ROUTE_CODE;
   const message = code === NO_ROUTE_CODE && remedy !== '' ? `${detail} – ${remedy}` : detail;
   return Object.assign(new Error(message), { code });
 };
 
 const CONNECTING = errorOf({ kind: 'busy', detail: 'ssh is still connecting', remedy: '' });
 
-const reachFromNode = (
+const connectFromNode = (
   route: Route,
-  { host, port, needsSocket, onReached, onFailed }: TcpSteps,
+  { host, port, needsSocket, onReached, onFailed }: TcpConnectOptions,
 ): Reaching => {
-  const stopping = new AbortController();
-  void route.forward({ host, port, needsSocket }, stopping.signal).then((forwarded) => {
-    if (stopping.signal.aborted) {
+  const cancellation = new AbortController();
+  void route.forward({ host, port, needsSocket }, cancellation.signal).then((forwarded) => {
+    if (cancellation.signal.aborted) {
       if (forwarded.ok) forwarded.socket.destroy();
     } else if (forwarded.ok) onReached(forwarded.socket);
     else onFailed(errorOf(forwarded.failure));
   });
   return {
-    stop: () => stopping.abort(),
+    stop: () => cancellation.abort(),
     refusal: () => (route.state().state === 'up' ? undefined : CONNECTING),
   };
 };
 
 /** Opens a TCP connection to the first address that accepts one; with `route`, from the node and not from this host. */
-export const reachTcp = ({ route, ...steps }: TcpSteps & { readonly route?: Route }): Reaching =>
-  route === undefined ? reachFromHere(steps) : reachFromNode(route, steps);
+export const reachTcp = ({ route, ...options }: TcpConnectOptions & { readonly route?: Route }): Reaching =>
+  route === undefined ? connectDirectly(options) : connectFromNode(route, options);
 
-const reachFromHere = ({ port, ...steps }: TcpSteps): Reaching =>
+const connectDirectly = ({ port, ...options }: TcpConnectOptions): Reaching =>
   reach({
-    ...steps,
+    ...options,
     attempt: ({ address }, { onReached, onFailed }) => {
       const socket = connect({
         host: address,

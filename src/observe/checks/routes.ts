@@ -17,7 +17,7 @@ import type { Route } from './reach.ts';
  */
 export type KnownRoutes = WeakMap<Route, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
 
-type LinkTo = (node: NodeName) => (Route & Parameters<typeof listSockets>[0]) | undefined;
+type ConnectionLookup = (node: NodeName) => (Route & Parameters<typeof listSockets>[0]) | undefined;
 type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 
 const LOOPBACK = '127.0.0.1';
@@ -28,13 +28,18 @@ const SOCKETS_MS = 3000;
  * Lists the TCP sockets that are bound to the first address of an interface. Further addresses may be floating ones, at
  * which another node would answer the check.
  */
-const socketsOnOwnAddresses = async (route: NonNullable<ReturnType<LinkTo>>): Promise<readonly Socket[]> => {
+const socketsOnPrimaryAddresses = async (
+  route: NonNullable<ReturnType<ConnectionLookup>>,
+): Promise<readonly Socket[]> => {
   const options = { timeoutMs: SOCKETS_MS, isShared: true };
-  const ran = await route.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
-  const rows = [...(ran.ok ? ran.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
-  const own = [...Map.groupBy(rows, (row) => row[1]).values()].map(([first]) => first?.[2]);
+  const result = await route.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
+  const rows = [...(result.ok ? result.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
+  const rowsByInterface = Map.groupBy(rows, ([, interfaceAndFamily]) => interfaceAndFamily);
+  const primaryAddresses = [...rowsByInterface.values()].map(([firstRow]) => firstRow?.[2]);
   const sockets = (await listSockets(route, options)) ?? [];
-  return sockets.filter(({ protocol, address }) => protocol === 'tcp' && address && own.includes(address));
+  return sockets.filter(
+    ({ protocol, address }) => protocol === 'tcp' && address && primaryAddresses.includes(address),
+  );
 };
 
 const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
@@ -45,41 +50,42 @@ const isAccepted = (result: ProbeResult): boolean =>
   result.phases.connectMs !== undefined ||
   !(isRefused(result) || isUnreachable(result.failure.kind));
 
-const withRemark = (result: ProbeResult, remark: string, kind?: ProbeFailureKind): ProbeResult => {
+const withDetail = (result: ProbeResult, extraDetail: string, kind?: ProbeFailureKind): ProbeResult => {
   if (result.ok) return result;
   const { failure } = result;
-  return { ...result, failure: { kind: kind ?? failure.kind, detail: `${failure.detail}; ${remark}` } };
+  return { ...result, failure: { kind: kind ?? failure.kind, detail: `${failure.detail}; ${extraDetail}` } };
 };
 
 /** Marks a port that answers only on its node: a firewall or the listen address keeps other clients out. */
-const onlyLocal = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
-  withRemark(
+const asLocalOnlyFailure = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
+  withDetail(
     direct,
     `it answers on ${node} itself`,
     direct.ok || direct.failure.kind === 'dns' ? undefined : 'only-local',
   );
 
-/** The last direct attempt of a check. `isSilentThere` is true if the check has since failed on the node, too. */
+/** The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. */
 type Attempt = {
   readonly target: CheckTarget;
   readonly route: Route;
   readonly isAccepted: boolean;
-  isSilentThere?: boolean;
+  failsOnNode?: boolean;
 };
 
 /** Returns a function that runs one check by the right route, and calls `probe` for each attempt. */
-export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => {
+export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionLookup, clock: Clock) => {
   /** The address on the node at which each port last accepted a connection. */
-  const accepted = new Map<string, string>();
+  const acceptingAddresses = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();
-  const listed = new Map<NodeName, { atMs: number; sockets: Promise<readonly Socket[]> }>();
+  const socketCache = new Map<NodeName, { atMs: number; sockets: Promise<readonly Socket[]> }>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
    * some are checked less often than others.
    */
   const isNetworkOpen = async (): Promise<boolean> => {
-    for (const last of attempts.values()) if (last.isAccepted && (await last.route.isIndirect())) return true;
+    for (const attempt of attempts.values())
+      if (attempt.isAccepted && (await attempt.route.isIndirect())) return true;
     return false;
   };
 
@@ -89,10 +95,12 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
    * only ssh through.
    */
   const isOnlyBlockedPort = async ({ node, port, service }: CheckTarget, route: Route): Promise<boolean> => {
-    const all = [...attempts.values()];
-    const otherPorts = all.filter(({ target }) => target.node === node && target.port !== port);
-    if (otherPorts.length > 0) return otherPorts.some((one) => one.isAccepted);
-    for (const peer of all.filter((one) => one.isAccepted && one.target.service === service))
+    const lastAttempts = [...attempts.values()];
+    const otherPorts = lastAttempts.filter(({ target }) => target.node === node && target.port !== port);
+    if (otherPorts.length > 0) return otherPorts.some((attempt) => attempt.isAccepted);
+    for (const peer of lastAttempts.filter(
+      (attempt) => attempt.isAccepted && attempt.target.service === service,
+    ))
       if (peer.target.node !== node && (await peer.route.isIndirect()) === (await route.isIndirect()))
         return true;
     return false;
@@ -100,97 +108,117 @@ export const createRoutes = (known: KnownRoutes, link: LinkTo, clock: Clock) => 
 
   /** Finds the address that the port listens on. The node's name is no substitute: Debian resolves it to 127.0.1.1. */
   const listeningAddress = async ({ node, port }: CheckTarget): Promise<string | undefined> => {
-    const [route, atMs] = [link(node), clock.monotonic()];
-    if (route && atMs - (listed.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
-      listed.set(node, { atMs, sockets: socketsOnOwnAddresses(route) });
-    return (await listed.get(node)?.sockets)?.find((one) => one.port === port)?.address;
+    const [route, atMs] = [connectionTo(node), clock.monotonic()];
+    if (route && atMs - (socketCache.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
+      socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(route) });
+    return (await socketCache.get(node)?.sockets)?.find((socket) => socket.port === port)?.address;
   };
 
   /** Runs a check from its node. If loopback refuses, it tries the node's address, where some services listen. */
-  const overSsh = async (target: CheckTarget, probe: Probe): Promise<ProbeResult> => {
+  const probeOverSsh = async (target: CheckTarget, probe: Probe): Promise<ProbeResult> => {
     const key = `${target.instance} ${target.host} ${target.port}`;
-    const attempt = async (host: string): Promise<ProbeResult> => ({
+    const probeAt = async (host: string): Promise<ProbeResult> => ({
       ...(await probe({ ...target, host, via: 'ssh' })),
       fromNode: host,
     });
-    const { host: written = '{address}' } = target.spec;
-    if (written !== '{address}' || target.host === LOOPBACK) return attempt(target.host);
-    const usual = target.spec.host === undefined ? LOOPBACK : target.host;
-    const likely = accepted.get(key) ?? usual;
-    const first = await attempt(likely);
-    if (!isRefused(first)) return first;
+    // In a topology, `{address}` stands for the node's address. Any other configured host is used as it is.
+    const { host: configuredHost = '{address}' } = target.spec;
+    if (configuredHost !== '{address}' || target.host === LOOPBACK) return probeAt(target.host);
+    const defaultHost = target.spec.host === undefined ? LOOPBACK : target.host;
+    const firstHost = acceptingAddresses.get(key) ?? defaultHost;
+    const firstResult = await probeAt(firstHost);
+    if (!isRefused(firstResult)) return firstResult;
     const address = (isIP(target.host) === 0 && (await listeningAddress(target))) || target.host;
-    const other = address === likely ? usual : address;
-    if (other === likely) return first;
-    const second = await attempt(other);
-    if (!isAccepted(second)) return first;
-    accepted.set(key, other);
-    return second;
+    const fallbackHost = address === firstHost ? defaultHost : address;
+    if (fallbackHost === firstHost) return firstResult;
+    const fallbackResult = await probeAt(fallbackHost);
+    if (!isAccepted(fallbackResult)) return firstResult;
+    acceptingAddresses.set(key, fallbackHost);
+    return fallbackResult;
   };
 
   /**
    * Repeats a timed-out direct check from the node, only to distinguish a firewall from a hanging service. After a
    * failure on the node it is not repeated again, because sshd may log each failed forward.
    */
-  const explained = async (direct: ProbeResult, attempt: Attempt, probe: Probe): Promise<ProbeResult> => {
-    const { target, route, isSilentThere } = attempt;
+  const diagnoseTimeout = async (
+    direct: ProbeResult,
+    attempt: Attempt,
+    probe: Probe,
+  ): Promise<ProbeResult> => {
+    const { target, route, failsOnNode } = attempt;
     const isDropped = !direct.ok && direct.failure.kind === 'timeout';
     // The login to a lost node never ends, and waiting for it would delay the verdict by another timeout.
     if (route.state().state === 'connecting') return direct;
-    if (!isDropped || isSilentThere || !(await isOnlyBlockedPort(target, route))) return direct;
-    attempt.isSilentThere = !(await overSsh(target, probe)).ok;
-    return attempt.isSilentThere ? direct : onlyLocal(direct, target);
+    if (!isDropped || failsOnNode || !(await isOnlyBlockedPort(target, route))) return direct;
+    attempt.failsOnNode = !(await probeOverSsh(target, probe)).ok;
+    return attempt.failsOnNode ? direct : asLocalOnlyFailure(direct, target);
+  };
+
+  /** Read this again after each `await`, because another check of the node may have detected the route meanwhile. */
+  const detectedRoute = ({ host }: CheckTarget, route: Route): 'direct' | 'ssh' | undefined => {
+    const entry = knownRoutes.get(route);
+    return entry?.address === host ? entry.via : undefined;
   };
 
   /**
-   * Detects the route. Behind a jump host, ports that are closed to this host may be open to real clients, so a failed
-   * direct check is repeated from the node. If that succeeds, the network is assumed to be closed to this host, for
-   * example because a VPN is down. But while other ports behind a jump host still accept direct connections, a port
-   * that stops doing so is reported as a fault, because its clients may be affected too.
+   * Repeats a failed direct check from a node behind a jump host, where ports that are closed to this host may be open
+   * to real clients. If that succeeds, the network is assumed to be closed to this host, for example because a VPN is
+   * down. But while other ports behind a jump host still accept direct connections, a port that stops doing so is
+   * reported as a fault, because its clients may be affected too.
    */
-  const byDetectedRoute = async (
+  const retryBehindJumpHost = async (
+    direct: ProbeResult,
+    { target, route }: Attempt,
+    probe: Probe,
+  ): Promise<ProbeResult> => {
+    const forwarded = await probeOverSsh(target, probe);
+    const isNameKnown = direct.ok || direct.failure.kind !== 'dns';
+    const shouldBeReachable =
+      detectedRoute(target, route) === 'direct'
+        ? await isNetworkOpen()
+        : isNameKnown && (await isOnlyBlockedPort(target, route));
+    if (shouldBeReachable) return forwarded.ok ? asLocalOnlyFailure(direct, target) : direct;
+    const via = detectedRoute(target, route);
+    if (isAccepted(forwarded) && via === undefined)
+      knownRoutes.set(route, { address: target.host, via: 'ssh' });
+    if (isAccepted(forwarded) || via === 'ssh') return forwarded;
+    // The forward itself may have failed, for example because sshd forbids it.
+    const hasForwardFailed =
+      route.state().state === 'up' && !forwarded.ok && forwarded.failure.kind === 'ssh';
+    return hasForwardFailed ? withDetail(direct, `over ssh: ${forwarded.failure.detail}`) : direct;
+  };
+
+  /** Runs a check that has no configured route. It is tried directly first, unless its node is known to need ssh. */
+  const probeByDetectedRoute = async (
     target: CheckTarget,
     route: Route,
     probe: Probe,
     signal: AbortSignal,
   ): Promise<ProbeResult> => {
     const { host: address, id } = target;
-    /** Called again after each `await`, because another check of the node may have detected the route meanwhile. */
-    const via = (): 'direct' | 'ssh' | undefined => {
-      const found = known.get(route);
-      return found?.address === address ? found.via : undefined;
-    };
-    if (via() === 'ssh') return overSsh(target, probe);
+    if (detectedRoute(target, route) === 'ssh') return probeOverSsh(target, probe);
     const direct = await probe(target);
     if (signal.aborted) return direct;
-    const before = attempts.get(id);
+    const previousAttempt = attempts.get(id);
     const attempt: Attempt = { target, route, isAccepted: isAccepted(direct) };
     attempts.set(id, attempt);
     if (isAccepted(direct)) {
-      known.set(route, { address, via: 'direct' });
+      knownRoutes.set(route, { address, via: 'direct' });
       return direct;
     }
     if (route.state().state === 'failed') return direct;
     // A single failure may be a lost packet or a restart.
-    const isFirst = before?.isAccepted !== false;
-    attempt.isSilentThere = before?.isSilentThere;
-    if (!(await route.isIndirect())) return isFirst ? direct : explained(direct, attempt, probe);
-    if (via() === 'direct' && isFirst) return direct;
-    const forwarded = await overSsh(target, probe);
-    const isNameKnown = direct.ok || direct.failure.kind !== 'dns';
-    if (via() === 'direct' ? await isNetworkOpen() : isNameKnown && (await isOnlyBlockedPort(target, route)))
-      return forwarded.ok ? onlyLocal(direct, target) : direct;
-    if (isAccepted(forwarded) && via() === undefined) known.set(route, { address, via: 'ssh' });
-    if (isAccepted(forwarded) || via() === 'ssh') return forwarded;
-    // The forward itself failed, for example because sshd forbids it.
-    return route.state().state === 'up' && !forwarded.ok && forwarded.failure.kind === 'ssh'
-      ? withRemark(direct, `over ssh: ${forwarded.failure.detail}`)
-      : direct;
+    const isFirstFailure = previousAttempt?.isAccepted !== false;
+    attempt.failsOnNode = previousAttempt?.failsOnNode;
+    if (!(await route.isIndirect())) return isFirstFailure ? direct : diagnoseTimeout(direct, attempt, probe);
+    if (detectedRoute(target, route) === 'direct' && isFirstFailure) return direct;
+    return retryBehindJumpHost(direct, attempt, probe);
   };
 
   return (target: CheckTarget, probe: Probe, signal: AbortSignal): Promise<ProbeResult> => {
-    if (target.via === 'ssh') return overSsh(target, probe);
-    const route = target.via === undefined ? link(target.node) : undefined;
-    return route === undefined ? probe(target) : byDetectedRoute(target, route, probe, signal);
+    if (target.via === 'ssh') return probeOverSsh(target, probe);
+    const route = target.via === undefined ? connectionTo(target.node) : undefined;
+    return route === undefined ? probe(target) : probeByDetectedRoute(target, route, probe, signal);
   };
 };

@@ -4,11 +4,11 @@ import { sanitiseMessage } from '../../model/text/sanitise.ts';
 const FAULT_WORD =
   /^(?:down|fail|failed|failing|failure|unhealthy|degraded|unavailable|unreachable|disconnected|out.of.service|not.?(?:ok|ready|serving|healthy))$/iu;
 /** These words mean a fault only as the value of a status field. Elsewhere they may be a log level or a colour. */
-const ALARMING = /^(?:warn|warning|error|critical|fatal|red|false)$/iu;
+const BAD_STATUS_VALUE = /^(?:warn|warning|error|critical|fatal|red|false)$/iu;
 const STATUS_KEY = /^(?:status|state|health|healthy|ok|ready)$/iu;
 const MESSAGE_KEY = /^(?:error|exception|message|description|output|reason)$/iu;
 
-const DEPTH = 4;
+const MAX_DEPTH = 4;
 const PARTS_NAMED = 3;
 const LINES_READ = 100;
 const QUOTE_CHARS = 120;
@@ -18,14 +18,14 @@ type Entry = readonly [string, unknown];
 const entriesOf = (value: unknown): readonly Entry[] =>
   typeof value === 'object' && value !== null ? Object.entries(value) : [];
 
-const isBadStatus = (word: string): boolean => FAULT_WORD.test(word) || ALARMING.test(word);
+const isBadStatus = (word: string): boolean => FAULT_WORD.test(word) || BAD_STATUS_VALUE.test(word);
 
 const statusIn = (entries: readonly Entry[]): readonly Entry[] =>
   entries.filter(([key, value]) => STATUS_KEY.test(key) && ['string', 'boolean'].includes(typeof value));
 
 /** Returns the object's bad status, such as "DOWN" or "not healthy"; undefined if it has none. */
 const badStatus = (entries: readonly Entry[]): string | undefined => {
-  const [key, value] = statusIn(entries).find(([, one]) => isBadStatus(String(one))) ?? [];
+  const [key, value] = statusIn(entries).find(([, status]) => isBadStatus(String(status))) ?? [];
   if (key === undefined) return undefined;
   return String(value) === 'false'
     ? `not ${key.replace(/^(?:status|state|health)$/iu, 'ok')}`
@@ -34,11 +34,11 @@ const badStatus = (entries: readonly Entry[]): string | undefined => {
 
 /** Returns a suffix such as ": connection refused" from the object or its children; empty if there is none. */
 const messageIn = (entries: readonly Entry[]): string => {
-  const all = [...entries, ...entries.flatMap(([, value]) => entriesOf(value))];
-  const found = all.find(
+  const candidates = [...entries, ...entries.flatMap(([, value]) => entriesOf(value))];
+  const messageEntry = candidates.find(
     ([key, value]) => MESSAGE_KEY.test(key) && typeof value === 'string' && value !== '',
   );
-  return found === undefined ? '' : `: ${found[1]}`;
+  return messageEntry === undefined ? '' : `: ${messageEntry[1]}`;
 };
 
 /** Describes the innermost components that report a fault: "db is DOWN: no route", "database: failing". */
@@ -47,11 +47,13 @@ const failingParts = (value: unknown, name: string, depth: number): readonly str
     if (typeof part === 'string')
       return FAULT_WORD.test(part) && !STATUS_KEY.test(key) ? `${key}: ${part}` : [];
     const entries = entriesOf(part);
-    const named = entries.find(([one, text]) => one === 'name' && typeof text === 'string')?.[1];
-    const own = String(named ?? (Array.isArray(value) ? name : key));
-    const inner = depth < DEPTH ? failingParts(part, own, depth + 1) : [];
+    const declaredName = entries.find(([field, text]) => field === 'name' && typeof text === 'string')?.[1];
+    const partName = String(declaredName ?? (Array.isArray(value) ? name : key));
+    const innerFailures = depth < MAX_DEPTH ? failingParts(part, partName, depth + 1) : [];
     const status = badStatus(entries);
-    return inner.length > 0 || status === undefined ? inner : `${own} is ${status}${messageIn(entries)}`;
+    return innerFailures.length > 0 || status === undefined
+      ? innerFailures
+      : `${partName} is ${status}${messageIn(entries)}`;
   });
 
 /** Returns the first line of several words that has a fault word. HTML is skipped, as it may contain any word. */
@@ -76,9 +78,9 @@ const sanitised = (text: string | undefined): string | undefined =>
 /** `value` is the parsed body, if it is JSON. A good overall status overrides failing parts, which may be optional. */
 export const readStatusWords = (text: string, value: unknown): StatusWords => {
   if (typeof value !== 'object') {
-    const whole = String(value ?? text).trim();
-    return isBadStatus(whole)
-      ? { verdict: sanitised(`status ${whole}`) }
+    const bodyText = String(value ?? text).trim();
+    return isBadStatus(bodyText)
+      ? { verdict: sanitised(`status ${bodyText}`) }
       : { quote: sanitised(faultLine(text)) };
   }
   const entries = entriesOf(value);

@@ -16,9 +16,9 @@ import {
 import type { Handshake } from './handshake.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
-const ANSWER_MAX_BYTES = 65_536;
+const RESPONSE_MAX_BYTES = 65_536;
 /** The whole answer is parsed again after each chunk, so their number is limited. A normal answer has only a few. */
-const PIECES_MAX = 1000;
+const CHUNKS_MAX = 1000;
 const LINGER_MS = 500;
 
 export type ProbeOptions = {
@@ -38,32 +38,33 @@ const sendUnlessGreeted = (socket: Socket, request: Buffer, greetingMs: number, 
 };
 
 /** Collects the answer, and sends the follow-up messages. */
-const converse = (
+const runHandshake = (
   socket: Socket,
   { replies, isWhole }: Handshake<Outcome>,
   onFirstByte: () => void,
-  onOver: (received: Buffer, failure?: ProbeFailure) => void,
+  onEnd: (received: Buffer, failure?: ProbeFailure) => void,
 ): void => {
   let received: Buffer = Buffer.alloc(0);
-  let replied = 0;
-  let pieces = 0;
-  const end = (failure?: ProbeFailure): void => onOver(received, failure);
-  const nextStep = (): { readonly failure?: ProbeFailure; readonly due?: readonly Buffer[] } => {
-    if (received.length > ANSWER_MAX_BYTES)
-      return { failure: probeFailure('too-large', `answer larger than ${ANSWER_MAX_BYTES / 1024} KiB`) };
-    if (pieces > PIECES_MAX)
-      return { failure: probeFailure('too-large', `answer in more than ${PIECES_MAX} pieces`) };
-    return isWhole?.(received) ? {} : { due: replies?.(received).slice(replied) ?? [] };
+  let sentReplies = 0;
+  let chunkCount = 0;
+  const end = (failure?: ProbeFailure): void => onEnd(received, failure);
+  /** Without `dueReplies`, the exchange is over: it has failed, or the response is complete. */
+  const nextStep = (): { readonly failure?: ProbeFailure; readonly dueReplies?: readonly Buffer[] } => {
+    if (received.length > RESPONSE_MAX_BYTES)
+      return { failure: probeFailure('too-large', `answer larger than ${RESPONSE_MAX_BYTES / 1024} KiB`) };
+    if (chunkCount > CHUNKS_MAX)
+      return { failure: probeFailure('too-large', `answer in more than ${CHUNKS_MAX} pieces`) };
+    return isWhole?.(received) ? {} : { dueReplies: replies?.(received).slice(sentReplies) ?? [] };
   };
   socket
     .on('data', (chunk: Buffer) => {
       if (received.length === 0) onFirstByte();
       received = Buffer.concat([received, chunk]);
-      pieces += 1;
+      chunkCount += 1;
       const step: ReturnType<typeof nextStep> = readOrFail(nextStep, false);
-      if (step.due === undefined) end(step.failure);
-      for (const reply of step.due ?? []) socket.write(reply);
-      replied += step.due?.length ?? 0;
+      if (step.dueReplies === undefined) return end(step.failure);
+      for (const reply of step.dueReplies) socket.write(reply);
+      sentReplies += step.dueReplies.length;
     })
     // Socket errors are ignored: a service that refuses clients often resets the connection right after its message.
     .on('close', () =>
@@ -105,7 +106,7 @@ export const probeTcp = (
         firstByte = { firstByteMs: lap() };
         connection.stage = 'body';
       };
-      converse(socket, handshake, onFirstByte, (received, failure) => {
+      runHandshake(socket, handshake, onFirstByte, (received, failure) => {
         const mayBeSlow = handshake.hasOwnPattern === true || received.length > SHORT_BYTES;
         end(failure ? { failure } : readOrFail(() => handshake.read(received), mayBeSlow));
       });
@@ -115,7 +116,7 @@ export const probeTcp = (
       else if (isWhole === undefined) socket.end(request);
       else socket.write(request);
     });
-    const endDeadline = startDeadline(timeoutMs, signal, (why) =>
-      end({ failure: overdueFailure(why, connection.stage, timeoutMs, connection.reaching?.refusal()) }),
+    const endDeadline = startDeadline(timeoutMs, signal, (cause) =>
+      end({ failure: overdueFailure(cause, connection.stage, timeoutMs, connection.reaching?.refusal()) }),
     );
   });

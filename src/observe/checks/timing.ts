@@ -8,10 +8,10 @@ export type Laps = { dnsMs?: number; connectMs?: number; firstByteMs?: number };
 
 /** Measures the duration of a probe. Time in which this process could not run is reported separately as `lateMs`. */
 export const startStopwatch = ({ now, monotonic, served }: Clock) => {
-  const [atMs, startedMs, startedServedMs] = [now(), monotonic(), served()];
-  let lapMs = startedServedMs;
+  const [atMs, startedMs, startedActiveMs] = [now(), monotonic(), served()];
+  let lapMs = startedActiveMs;
   const total = () => {
-    const totalMs = served() - startedServedMs;
+    const totalMs = served() - startedActiveMs;
     const lateMs = Math.round(monotonic() - startedMs - totalMs);
     return lateMs > 0 ? { totalMs, lateMs } : { totalMs };
   };
@@ -20,9 +20,9 @@ export const startStopwatch = ({ now, monotonic, served }: Clock) => {
     total,
     /** The ms since the last lap or the start, without time in which this process did not run. */
     lap: (): number => {
-      const beganMs = lapMs;
+      const lapStartMs = lapMs;
       lapMs = served();
-      return lapMs - beganMs;
+      return lapMs - lapStartMs;
     },
     /** The result of a poll that ends now. */
     result: (outcome: Outcome, laps: Laps = {}): ProbeResult =>
@@ -31,28 +31,28 @@ export const startStopwatch = ({ now, monotonic, served }: Clock) => {
 };
 
 /**
- * Calls `onOver` once and never synchronously: with 'timeout' after `timeoutMs`, not counting time in which this
+ * Calls `onExpiry` once and never synchronously: with 'timeout' after `timeoutMs`, not counting time in which this
  * process could not take an answer, or with 'aborted' by the signal. The returned function ends the watch.
  */
 export const startDeadline = (
   timeoutMs: number,
   signal: AbortSignal,
-  onOver: (why: 'timeout' | 'aborted') => void,
+  onExpiry: (cause: 'timeout' | 'aborted') => void,
 ): (() => void) => {
-  let over = false;
+  let hasEnded = false;
   const end = (): void => {
-    over = true;
-    stopCounting();
+    hasEnded = true;
+    cancelTimer();
     signal.removeEventListener('abort', onAbort);
   };
   const onAbort = (): void => {
-    if (over) return;
+    if (hasEnded) return;
     end();
-    onOver('aborted');
+    onExpiry('aborted');
   };
-  const stopCounting = afterServed(timeoutMs, () => {
+  const cancelTimer = afterServed(timeoutMs, () => {
     end();
-    onOver('timeout');
+    onExpiry('timeout');
   });
   if (signal.aborted) queueMicrotask(onAbort);
   else signal.addEventListener('abort', onAbort);

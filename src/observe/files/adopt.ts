@@ -19,7 +19,7 @@ export type Seeker = {
 };
 
 const SAMPLE_BYTES = 16 * 1024;
-const FILES_SAMPLED = 12;
+const MAX_SAMPLED_FILES = 12;
 /** A file that has not been written for this long holds no current requests, ms. */
 const ACTIVE_MS = 15 * 60_000;
 
@@ -30,17 +30,16 @@ export const isActive = ({ writtenMs }: { readonly writtenMs: number }, nowMs: n
  * Resolves with the path of a file for each seeker whose requests were found. A file goes to the first seeker that
  * understands it. No line leaves the node.
  */
-export const findByContent = async (shell: NodeShell, found: FoundLogs, seekers: readonly Seeker[]) => {
-  const active = found.unowned
-    .filter((file) => file.isReadable && file.bytes > 0 && isActive(file, found.nowMs))
+export const findByContent = async (shell: NodeShell, foundLogs: FoundLogs, seekers: readonly Seeker[]) => {
+  const activeFiles = foundLogs.unowned
+    .filter((file) => file.isReadable && file.bytes > 0 && isActive(file, foundLogs.nowMs))
     // A file of its own is better than a copy in the system's log.
     .toSorted(
-      (one, other) =>
-        Number(isSystemLog(one.path)) - Number(isSystemLog(other.path)) || other.writtenMs - one.writtenMs,
+      (a, b) => Number(isSystemLog(a.path)) - Number(isSystemLog(b.path)) || b.writtenMs - a.writtenMs,
     )
-    .slice(0, FILES_SAMPLED);
+    .slice(0, MAX_SAMPLED_FILES);
   const ranges = seekers.flatMap(({ unit, formats, logsOverUdp }) =>
-    active
+    activeFiles
       .filter(({ path }) => logsOverUdp || !isSystemLog(path))
       .map(({ path, bytes }) => {
         const from = Math.max(0, bytes - SAMPLE_BYTES);

@@ -1,4 +1,8 @@
-/** Collects what the services of a node write to their log files, and the requests that they log to the journal. */
+/**
+ * Collects what the services of a node write to their log files, and the requests that they log to the journal. Each
+ * run lists the files, reads their new bytes, and adds the requests to a history for each unit. Other lines are counted
+ * for the collector of log errors, and logs that cannot be read are reported as blind spots.
+ */
 
 import { arrivalOf, DELAY_MAX_MS } from '../../logs/access/arrival.ts';
 import type { RequestCount } from '../../logs/access/outcome.ts';
@@ -47,12 +51,19 @@ import type { Range, RangeContent } from './read-ranges.ts';
  * without requests, for a node without log files, and for the configurations of servers.
  */
 const IDLE_MS = 60_000;
+/** How far back the first reading of a unit's journal goes, in seconds. */
 const JOURNAL_PAST_S = 900;
 /** The share of a log's delay that remains after each reading in which its lines came sooner. */
-const DELAY_FADING = 0.9;
+const DELAY_DECAY = 0.9;
 /** An application on one of these ports is a web server itself. */
 const WEB_PORTS = [80, 443];
-const APPLICATION = { remedy: 'switch on its access log', loggedBy: undefined };
+/** A journal range of more bytes than this has probably reached its limit, and left out some lines. */
+const FULL_RANGE_BYTES = 0.99 * RANGE_BYTES;
+/** A longer time between two readings means that polling was paused, ms. */
+const PAUSED_MS = 4 * INTERVAL_MS;
+
+/** Stands in for the entry in the list of known servers, for an application that serves users directly. */
+const GENERIC_SERVER = { remedy: 'switch on its access log', loggedBy: undefined };
 const TOO_SLOW = { why: 'the node did not read them in time', remedy: 'plasmatop retries automatically' };
 
 type State = HintCache & {
@@ -80,9 +91,9 @@ type UnitRange = Range &
     readonly file?: LogFile;
     readonly settings: readonly AccessLogSetting[];
   };
-type Result = { readonly range: UnitRange; readonly content: RangeContent };
+type RangeResult = { readonly range: UnitRange; readonly content: RangeContent };
 
-const logOf = ({ file, unit }: UnitRange): string => (file ? familyOf(file.path) : unit);
+const logKeyOf = ({ file, unit }: UnitRange): string => (file ? familyOf(file.path) : unit);
 
 const runningServers = (
   { topology }: CollectorRun,
@@ -92,14 +103,18 @@ const runningServers = (
     const service = serviceByUnit(topology, unit);
     const servesUsers =
       runsApplications(program) && service?.checks.some(({ port }) => WEB_PORTS.includes(port));
-    const known = knownServer([program, namesOf(unit)[1] ?? '']) ?? (servesUsers ? APPLICATION : undefined);
-    if (known === undefined) return [];
-    const loggers = [...servers].flatMap(([other, server]) =>
-      server.program === known.loggedBy ? other : [],
+    const serverInfo =
+      knownServer([program, namesOf(unit)[1] ?? '']) ?? (servesUsers ? GENERIC_SERVER : undefined);
+    if (serverInfo === undefined) return [];
+    const loggers = [...servers].flatMap(([loggerUnit, server]) =>
+      server.program === serverInfo.loggedBy ? loggerUnit : [],
     );
     const title = service?.title ?? unit;
-    return { unit, title, known, configuration, writers: [unit, ...loggers] };
+    return { unit, title, known: serverInfo, configuration, writers: [unit, ...loggers] };
   });
+
+const isDedicatedAccessLog = ({ settings, hasOtherLines }: LogFile): boolean =>
+  settings.length > 0 && !hasOtherLines;
 
 /** Whether the unit's requests are in a file. A file that syslog writes repeats the journal, so only one is read. */
 const isCoveredByFiles = (
@@ -110,9 +125,7 @@ const isCoveredByFiles = (
 ): boolean =>
   files.some((file) => {
     const hasRequests = (state.qualities.get(familyOf(file.path))?.understood ?? 0) > 0;
-    return (
-      file.unit === unit && (file.settings.length > 0 && !file.hasOtherLines ? !logsToJournal : hasRequests)
-    );
+    return file.unit === unit && (isDedicatedAccessLog(file) ? !logsToJournal : hasRequests);
   });
 
 /** The settings with which a unit logs to the journal or to syslog, and their formats. */
@@ -120,9 +133,9 @@ const journalLogging = (unit: UnitName, { servers }: State) => {
   const configuration = servers?.get(unit)?.configuration;
   const settings =
     configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
-  const written = [...new Set(settings.flatMap(({ format }) => format ?? []))];
+  const formatStrings = [...new Set(settings.flatMap(({ format }) => format ?? []))];
   const formats = configuration
-    ? written.flatMap((format) => configuredFormats(configuration.syntax, format))
+    ? formatStrings.flatMap((format) => configuredFormats(configuration.syntax, format))
     : [];
   return { settings, formats };
 };
@@ -134,15 +147,22 @@ const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State)
     state.qualities.delete(unit);
     return undefined;
   }
-  const [last, until] = [state.journalTimes.get(unit), nowMs / 1000];
+  const [lastReadSeconds, until] = [state.journalTimes.get(unit), nowMs / 1000];
   const hasRequests = (state.qualities.get(unit)?.understood ?? 0) > 0;
-  if (!hasRequests && settings.length === 0 && until - (last ?? 0) < IDLE_MS / 1000) return undefined;
-  const range = { unit, source: unit, from: last ?? until - JOURNAL_PAST_S, until, bytes: RANGE_BYTES };
+  if (!hasRequests && settings.length === 0 && until - (lastReadSeconds ?? 0) < IDLE_MS / 1000)
+    return undefined;
+  const range = {
+    unit,
+    source: unit,
+    from: lastReadSeconds ?? until - JOURNAL_PAST_S,
+    until,
+    bytes: RANGE_BYTES,
+  };
   return {
     ...range,
     formats,
     settings,
-    age: last ? 'new' : 'latest',
+    age: lastReadSeconds ? 'new' : 'latest',
     isDated: true,
     hidesText: true,
     skipped: 0,
@@ -163,44 +183,40 @@ const journalUnits = (
   return [...new Set([...proxies, ...servers.flatMap(({ writers }) => writers), ...applications])];
 };
 
-const noteQuality = ({ qualities }: State, { range, content }: Result): void => {
+const updateQuality = ({ qualities }: State, { range, content }: RangeResult): void => {
   const { unit, file, age, skipped } = range;
   const { requests, text, textCount, bytes } = content;
-  const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > 0.99 * RANGE_BYTES));
+  const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > FULL_RANGE_BYTES));
   const isSampled = age === 'new' && (hasSkippedRequests || textCount > text.length);
   const isUndated =
     age === 'latest' && requests.length > 0 && requests.every(({ loggedMs }) => loggedMs === 0);
-  const before = qualities.get(logOf(range));
+  const key = logKeyOf(range);
+  const previous = qualities.get(key);
   // An old sample may have another format. It shows only whether the log holds successes.
-  if (age === 'past' && before)
-    qualities.set(logOf(range), { ...before, hasSuccesses: before.hasSuccesses || content.hasSuccesses });
-  else
-    qualities.set(
-      logOf(range),
-      qualityAfter(before, age === 'past' ? { ...content, unknown: 0 } : content, {
-        unit,
-        isSampled,
-        isUndated,
-      }),
-    );
+  if (age === 'past' && previous) {
+    qualities.set(key, { ...previous, hasSuccesses: previous.hasSuccesses || content.hasSuccesses });
+    return;
+  }
+  const relevantContent = age === 'past' ? { ...content, unknown: 0 } : content;
+  qualities.set(key, qualityAfter(previous, relevantContent, { unit, isSampled, isUndated }));
 };
 
 /** The times of a reading, ms: on the node's wall clock and on ours, and of the reading before on ours. */
 type ReadingTimes = { readonly nodeNowMs: number; readonly nowMs: number; readonly previousMs: number };
 
 /** The requests of a range with their times on our clock, and how late its lines are. */
-const datedRequests = ({ range, content }: Result, times: ReadingTimes) => {
+const datedRequests = ({ range, content }: RangeResult, times: ReadingTimes) => {
   const { age, file, bytes, skipped, settings } = range;
   const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
   // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
-  const weight = times.nowMs - times.previousMs > 4 * INTERVAL_MS ? 1 : 1 + skipped / bytes;
+  const weight = times.nowMs - times.previousMs > PAUSED_MS ? 1 : 1 + skipped / bytes;
   const requests = content.requests.map((request) => ({
     ...pick(request, 'path', 'outcome', 'othersServed', 'meanMs', 'histogram'),
     count: request.count * weight,
     atMs: arrival.atMsOf(request.loggedMs),
   }));
-  const flushes = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
-  return { requests, delayMs: Math.max(arrival.delayMs, ...flushes) };
+  const flushDelaysMs = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
+  return { requests, delayMs: Math.max(arrival.delayMs, ...flushDelaysMs) };
 };
 
 const addToHistory = (
@@ -214,44 +230,50 @@ const addToHistory = (
 };
 
 /** Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures. */
-const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: Result): boolean => {
-  const all = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
-  const quality = qualities.get(logOf(range));
+const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: RangeResult): boolean => {
+  const serverSettings = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
+  const quality = qualities.get(logKeyOf(range));
   const isUnproven =
     !quality?.hasSuccesses && content.requests.every(({ mayOmitSuccesses }) => mayOmitSuccesses);
   return (
     isUnproven ||
-    holdsOnlyErrors(range.settings, quality, { all, qualities: qualitiesOf(range.unit, qualities) })
+    holdsOnlyErrors(range.settings, quality, {
+      all: serverSettings,
+      qualities: qualitiesOf(range.unit, qualities),
+    })
   );
 };
 
 /** Adds the requests of a reading to the histories of their units. */
-const countRequests = (state: State, results: readonly Result[], times: ReadingTimes): void => {
-  const counted = results.filter(
+const countRequests = (state: State, results: readonly RangeResult[], times: ReadingTimes): void => {
+  const countableResults = results.filter(
     (result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result),
   );
-  for (const [unit, unitResults] of Map.groupBy(counted, ({ range }) => range.unit)) {
-    const dated = unitResults.map((result) => datedRequests(result, times));
-    const known = state.histories.get(unit);
+  for (const [unit, unitResults] of Map.groupBy(countableResults, ({ range }) => range.unit)) {
+    const datedResults = unitResults.map((result) => datedRequests(result, times));
+    const previousHistory = state.histories.get(unit);
     // If our clock was set back, the history would stay in the future.
-    const history = known && (known.recent.at(-1)?.atMs ?? 0) <= times.nowMs ? known : newRequestHistory();
+    const history =
+      previousHistory && (previousHistory.recent.at(-1)?.atMs ?? 0) <= times.nowMs
+        ? previousHistory
+        : newRequestHistory();
     history.delayMs = Math.max(
-      Math.floor(history.delayMs * DELAY_FADING),
-      ...dated.map(({ delayMs }) => delayMs),
+      Math.floor(history.delayMs * DELAY_DECAY),
+      ...datedResults.map(({ delayMs }) => delayMs),
     );
     state.histories.set(unit, history);
     addToHistory(
       history,
-      dated.flatMap(({ requests }) => requests),
+      datedResults.flatMap(({ requests }) => requests),
     );
   }
 };
 
 /** Adds the lines that are not requests to the tally of their log. The first reading supplies the tally's `past`. */
-const countText = (
+const countTextLines = (
   { fileTallies, snapshot }: CollectorRun,
   { files, nowMs }: FoundLogs,
-  results: readonly Result[],
+  results: readonly RangeResult[],
 ): void => {
   for (const file of files.toReversed()) {
     const [log, fileResults] = [familyOf(file.path), results.filter(({ range }) => range.file === file)];
@@ -268,36 +290,47 @@ const countText = (
   }
 };
 
+/** A file that is no longer written may have been replaced by another log, which must then be searched for. */
+const forgetInactiveLogs = (
+  { qualities }: State,
+  { files, nowMs }: FoundLogs,
+  journals: readonly UnitName[],
+): void => {
+  const activeFiles = files.filter((file) => isActive(file, nowMs) || isDedicatedAccessLog(file));
+  const activeLogs = new Set([...journals, ...activeFiles.map(({ path }) => familyOf(path))]);
+  for (const log of qualities.keys()) if (!activeLogs.has(log)) qualities.delete(log);
+};
+
 /**
  * Reads the new parts of the files, and then the journals of the units whose requests are in no file. Resolves with
  * undefined if the node does not answer.
  */
-const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journals: readonly UnitName[]) => {
-  const fileRanges = rangesToRead(found.files, state.offsets).map((range): UnitRange => {
+const readLogs = async (
+  run: CollectorRun,
+  state: State,
+  foundLogs: FoundLogs,
+  journals: readonly UnitName[],
+) => {
+  const fileRanges = rangesToRead(foundLogs.files, state.offsets).map((range): UnitRange => {
     return { ...range, unit: range.file.unit, settings: range.file.settings };
   });
-  const ofFiles = await readContents(run.shell, fileRanges);
-  if (ofFiles === undefined) return undefined;
-  for (const result of ofFiles) noteQuality(state, result);
+  const fileResults = await readContents(run.shell, fileRanges);
+  if (fileResults === undefined) return undefined;
+  for (const result of fileResults) updateQuality(state, result);
   // The range at which the node ran out of time is skipped, so that it cannot block the others again.
-  const tooSlow = fileRanges.find((range) => !ofFiles.some((result) => result.range === range));
-  const tried = fileRanges.filter(({ file }) => file !== tooSlow?.file);
-  state.offsets = offsetsAfter(found.files, tried, ofFiles, state.offsets);
-  countText(run, found, ofFiles);
-  // A file that is no longer written may have been replaced by another log, which must then be searched for.
-  const current = found.files.filter(
-    (file) => isActive(file, found.nowMs) || (file.settings.length > 0 && !file.hasOtherLines),
-  );
-  const logs = new Set([...journals, ...current.map(({ path }) => familyOf(path))]);
-  for (const log of state.qualities.keys()) if (!logs.has(log)) state.qualities.delete(log);
+  const timedOutRange = fileRanges.find((range) => !fileResults.some((result) => result.range === range));
+  const attemptedRanges = fileRanges.filter(({ file }) => file !== timedOutRange?.file);
+  state.offsets = offsetsAfter(foundLogs.files, attemptedRanges, fileResults, state.offsets);
+  countTextLines(run, foundLogs, fileResults);
+  forgetInactiveLogs(state, foundLogs, journals);
 
-  const journalRanges = journals.flatMap((unit) => journalRange(unit, found, state) ?? []);
-  const ofJournals = (await readContents(run.shell, journalRanges)) ?? [];
-  for (const result of ofJournals) {
-    noteQuality(state, result);
-    state.journalTimes.set(result.range.unit, found.nowMs / 1000);
+  const journalRanges = journals.flatMap((unit) => journalRange(unit, foundLogs, state) ?? []);
+  const journalResults = (await readContents(run.shell, journalRanges)) ?? [];
+  for (const result of journalResults) {
+    updateQuality(state, result);
+    state.journalTimes.set(result.range.unit, foundLogs.nowMs / 1000);
   }
-  const results = [...ofFiles, ...ofJournals];
+  const results = [...fileResults, ...journalResults];
   const unread = [...fileRanges, ...journalRanges].filter(
     (range) => !results.some((result) => result.range === range),
   );
@@ -308,18 +341,21 @@ const readLogs = async (run: CollectorRun, state: State, found: FoundLogs, journ
  * The units of which no request has been found, although they may log some. Beside a web server whose requests are
  * counted, an application is left out, because a file with requests is then more likely a copy of the server's.
  */
-const seekersAmong = (
+const unitsWithoutRequests = (
   units: readonly UnitName[],
   servers: readonly RunningServer[],
-  found: FoundLogs,
+  foundLogs: FoundLogs,
   state: State,
 ): readonly Seeker[] => {
   const hasRequests = (unit: UnitName): boolean =>
     qualitiesOf(unit, state.qualities).some(({ understood }) => understood > 0);
-  const hasNamedLog = (unit: UnitName): boolean => found.named.some((log) => log.unit === unit && log.access);
-  const silent = servers.filter(({ unit, writers }) => !writers.some(hasRequests) && !hasNamedLog(unit));
+  const hasNamedLog = (unit: UnitName): boolean =>
+    foundLogs.named.some((log) => log.unit === unit && log.access);
+  const serversWithoutLog = servers.filter(
+    ({ unit, writers }) => !writers.some(hasRequests) && !hasNamedLog(unit),
+  );
   const applications = servers.length === 0 ? units.filter((unit) => !hasRequests(unit)) : [];
-  return [...silent.map(({ unit }) => unit), ...applications].map((unit) => {
+  return [...serversWithoutLog.map(({ unit }) => unit), ...applications].map((unit) => {
     const { settings, formats } = journalLogging(unit, state);
     return { unit, formats, logsOverUdp: settings.some(({ destination }) => 'isUdp' in destination) };
   });
@@ -328,40 +364,44 @@ const seekersAmong = (
 /** Lists and reads the logs. Resolves without `reading` if the node refuses, and with undefined if it does not answer. */
 const listAndRead = async (run: CollectorRun, state: State, owners: LogOwners) => {
   const { shell, clock } = run;
-  const found = await listFiles(shell, owners, state);
-  if (!found?.nowMs) return found && { found, reading: undefined };
-  const aheadMs = found.nowMs - clock.now();
+  const foundLogs = await listFiles(shell, owners, state);
+  if (!foundLogs?.nowMs) return foundLogs && { foundLogs, reading: undefined };
+  const aheadMs = foundLogs.nowMs - clock.now();
   const servers = runningServers(run, state);
   const units = journalUnits(owners, servers, run, state);
-  const reading = await readLogs(run, state, found, units);
-  return reading && { found, reading: { ...reading, aheadMs, servers, units } };
+  const reading = await readLogs(run, state, foundLogs, units);
+  return reading && { foundLogs, reading: { ...reading, aheadMs, servers, units } };
 };
 
 /** Like `listAndRead`. Now and then it also searches for missing access logs, and reads those that it finds at once. */
 const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
-  const first = await listAndRead(run, state, owners);
+  const firstPass = await listAndRead(run, state, owners);
   const isDue = run.clock.monotonic() - (state.searchedAtMs ?? -Infinity) >= IDLE_MS;
-  if (first?.reading === undefined || !isDue) return first;
+  if (firstPass?.reading === undefined || !isDue) return firstPass;
   state.searchedAtMs = run.clock.monotonic();
-  const { units, servers, results } = first.reading;
-  const adopted = await findByContent(
+  const { units, servers, results } = firstPass.reading;
+  const discoveredPaths = await findByContent(
     run.shell,
-    first.found,
-    seekersAmong(units, servers, first.found, state),
+    firstPass.foundLogs,
+    unitsWithoutRequests(units, servers, firstPass.foundLogs, state),
   );
-  if (adopted.size === 0) return first;
-  state.adopted = new Map([...(state.adopted ?? []), ...adopted]);
-  const second = await listAndRead(run, state, owners);
-  if (second?.reading === undefined) return first;
-  return { ...second, reading: { ...second.reading, results: [...results, ...second.reading.results] } };
+  if (discoveredPaths.size === 0) return firstPass;
+  state.adopted = new Map([...(state.adopted ?? []), ...discoveredPaths]);
+  const secondPass = await listAndRead(run, state, owners);
+  if (secondPass?.reading === undefined) return firstPass;
+  return {
+    ...secondPass,
+    reading: { ...secondPass.reading, results: [...results, ...secondPass.reading.results] },
+  };
 };
 
 /** Lets `listFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
-const expireServers = ({ clock }: CollectorRun, state: State, running: string): void => {
+const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: string): void => {
   const isConfigured = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
   const isOld = isConfigured && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
-  if (state.serversRead?.running === running && !isOld) return;
-  Object.assign(state, { servers: undefined, serversRead: { running, atMs: clock.monotonic() } });
+  if (state.serversRead?.running === runningUnits && !isOld) return;
+  state.servers = undefined;
+  state.serversRead = { running: runningUnits, atMs: clock.monotonic() };
 };
 
 const isBusy = ({ fileTallies, clock }: CollectorRun, { histories }: State, { nowMs }: FoundLogs): boolean =>
@@ -375,7 +415,7 @@ export const logFilesCollector = defineCollector({
   everyMs: INTERVAL_MS,
   // Real requests are the best evidence of health, and an error may be the first of many.
   maySlowDown: ({ needsFullSpeed }) => !needsFullSpeed,
-  isDue: (_, before) => before === undefined,
+  isDue: (_, previous) => previous === undefined,
   isRoutine: () => true,
   feeds: 'logErrors',
   keepsState: true,
@@ -384,14 +424,15 @@ export const logFilesCollector = defineCollector({
     const { shell, snapshot, topology, clock } = run;
     if (snapshot === undefined || topology.services.length === 0) return undefined;
     const owners = logOwners(topology, run.units);
-    const running = owners.units.filter((unit) => isUp(unitIn(snapshot, unit))).join();
-    const unitList = `${owners.units} ${owners.proxies} ${running}`;
+    const runningUnits = owners.units.filter((unit) => isUp(unitIn(snapshot, unit))).join();
+    const unitList = `${owners.units} ${owners.proxies} ${runningUnits}`;
     if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
 
-    expireServers(run, state, running);
-    const all = await readAll(run, state, owners);
-    if (all?.reading === undefined) return all && [];
-    const { found, reading } = all;
+    expireServers(run, state, runningUnits);
+    const logs = await readAll(run, state, owners);
+    if (logs === undefined) return undefined;
+    if (logs.reading === undefined) return [];
+    const { foundLogs, reading } = logs;
     const { servers } = reading;
     const nowMs = clock.now();
     const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
@@ -399,12 +440,12 @@ export const logFilesCollector = defineCollector({
     state.readAtMs = clock.monotonic();
 
     const blindSpots = [
-      ...logBlindSpots({ found, servers, qualities: state.qualities }),
+      ...logBlindSpots({ found: foundLogs, servers, qualities: state.qualities }),
       ...reading.unread.map(({ unit }) => ({ unit, ...TOO_SLOW })),
     ];
     for (const { unit: _, ...blindSpot } of blindSpots) shell.cannotSee(blindSpot);
-    state.needsFullSpeed = isBusy(run, state, found);
-    const isIdle = found.files.length + state.histories.size + servers.length + blindSpots.length === 0;
+    state.needsFullSpeed = isBusy(run, state, foundLogs);
+    const isIdle = foundLogs.files.length + state.histories.size + servers.length + blindSpots.length === 0;
     state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
     return [...state.histories].map(([unit, history]) => {
       const isIncomplete = blindSpots.some((blindSpot) => blindSpot.unit === unit);

@@ -39,28 +39,30 @@ const MANY_UNKNOWN = { share: 0.1, lines: 3 };
 /** A server that holds its lines for longer than this may hide an outage, ms. */
 const LONG_BUFFER_MS = 60_000;
 
-export const qualitiesOf = (unit: UnitName, all: ReadonlyMap<string, LogQuality>): readonly LogQuality[] =>
-  [...all.values()].filter((quality) => quality.unit === unit);
+export const qualitiesOf = (
+  unit: UnitName,
+  qualities: ReadonlyMap<string, LogQuality>,
+): readonly LogQuality[] => [...qualities.values()].filter((quality) => quality.unit === unit);
 
 /** Adds a reading to the quality of its log. */
 export const qualityAfter = (
-  before: LogQuality | undefined,
+  previous: LogQuality | undefined,
   content: RangeContent,
   reading: Pick<LogQuality, 'unit' | 'isSampled' | 'isUndated'>,
 ): LogQuality => {
   const weight = 0.5 ** ((content.understood + content.unknown) / HALF_LIFE_LINES);
   return {
     ...reading,
-    understood: (before?.understood ?? 0) * weight + content.understood,
-    unknown: (before?.unknown ?? 0) * weight + content.unknown,
-    unknownBy: content.unknown > 0 ? content.unknownBy : before?.unknownBy,
-    hasSuccesses: before?.hasSuccesses === true || content.hasSuccesses,
+    understood: (previous?.understood ?? 0) * weight + content.understood,
+    unknown: (previous?.unknown ?? 0) * weight + content.unknown,
+    unknownBy: content.unknown > 0 ? content.unknownBy : previous?.unknownBy,
+    hasSuccesses: previous?.hasSuccesses === true || content.hasSuccesses,
   };
 };
 
 /**
  * Whether a log with these `settings` leaves out the successful requests, so that the share of failures cannot be told.
- * `all` are the settings of its server, and `qualities` those of the server's logs. Conditions may also divide the
+ * `server` has the settings and qualities of all logs of the same server. Conditions may also divide the
  * requests among several logs, which together have them all.
  */
 export const holdsOnlyErrors = (
@@ -71,9 +73,9 @@ export const holdsOnlyErrors = (
   const isDivided = ({ site }: AccessLogSetting): boolean =>
     server.all.every((other) => other.site !== site || other.isConditional) &&
     server.qualities.some(({ hasSuccesses }) => hasSuccesses);
-  const lacksSuccesses = (one: AccessLogSetting) =>
-    one.hasOnlyErrors || (one.isConditional && !quality?.hasSuccesses && !isDivided(one));
-  return settings.length > 0 && settings.every(lacksSuccesses);
+  const omitsSuccesses = (setting: AccessLogSetting) =>
+    setting.hasOnlyErrors || (setting.isConditional && !quality?.hasSuccesses && !isDivided(setting));
+  return settings.length > 0 && settings.every(omitsSuccesses);
 };
 
 /** A web server or load balancer that runs on the node. */
@@ -104,16 +106,16 @@ const subjectOf = (paths: readonly string[]): string => {
   return `${first.replace('/var/log/', '')}${second === undefined ? '' : ' and other logs'}`;
 };
 
-/** The account is not in the group that may read the file, or it could read it. So that remedy is never redundant. */
+/** The files that the ssh account may not read, with one blind spot for each group that it would have to join. */
 const unreadableFiles = ({ files }: FoundLogs): readonly LogBlindSpot[] =>
   [
     ...Map.groupBy(
       files.filter(({ isReadable }) => !isReadable),
       ({ readerGroup }) => readerGroup,
     ),
-  ].map(([group, same]) => ({
-    unit: same.find(({ isAccessLog }) => isAccessLog)?.unit,
-    subject: subjectOf(same.map(({ path }) => path)),
+  ].map(([group, groupFiles]) => ({
+    unit: groupFiles.find(({ isAccessLog }) => isAccessLog)?.unit,
+    subject: subjectOf(groupFiles.map(({ path }) => path)),
     why: group ? `only the group ${group} may read it` : 'only its owner may read it',
     remedy: group
       ? `add the ssh account to the group ${group}`
@@ -140,36 +142,40 @@ const isInClosedFolder = (path: string, { files }: FoundLogs): boolean =>
   files.some((folder) => path.startsWith(`${folder.path}/`));
 
 /** The named logs that were not found. A server may create its error log only with the first error. */
-const missingFiles = (found: FoundLogs): readonly LogBlindSpot[] =>
-  found.named
+const missingFiles = (foundLogs: FoundLogs): readonly LogBlindSpot[] =>
+  foundLogs.named
     .filter(({ by, access }) => by === 'topology' || access)
     .filter(
-      ({ path }) => !found.files.some((file) => isNamedBy(path, file.path)) && !isInClosedFolder(path, found),
+      ({ path }) =>
+        !foundLogs.files.some((file) => isNamedBy(path, file.path)) && !isInClosedFolder(path, foundLogs),
     )
-    .map(({ path, unit }) => ({ unit, subject: path, ...whyMissing(path, found.errors) }));
+    .map(({ path, unit }) => ({ unit, subject: path, ...whyMissing(path, foundLogs.errors) }));
 
 /** What the listing itself has skipped. */
 const skippedFiles = ({ oddNames, ownerless, isCut, errors }: FoundLogs): readonly LogBlindSpot[] => {
-  const loop = [...errors].find(([, error]) => /symbolic links/iu.test(error))?.[0];
-  const candidates: readonly (readonly [subject: string | false | undefined, why: string, remedy: string])[] =
-    [
-      [oddNames.length > 0 && subjectOf(oddNames), 'its name has unusual characters', 'rename it'],
-      [loop, 'its links form a loop', 'correct the link'],
-      [ownerless, 'it belongs to no known service', 'name it under logs: in the topology'],
-      [
-        isCut && 'some log files',
-        'only the most recently written ones are read',
-        'name those that matter under logs: in the topology',
-      ],
-    ];
-  return candidates.flatMap(([subject, why, remedy]) => (subject ? { subject, why, remedy } : []));
+  const loopingLink = [...errors].find(([, error]) => /symbolic links/iu.test(error))?.[0];
+  const blindSpots: LogBlindSpot[] = [];
+  const add = (subject: string | undefined, why: string, remedy: string): void => {
+    if (subject) blindSpots.push({ subject, why, remedy });
+  };
+  if (oddNames.length > 0) add(subjectOf(oddNames), 'its name has unusual characters', 'rename it');
+  add(loopingLink, 'its links form a loop', 'correct the link');
+  add(ownerless, 'it belongs to no known service', 'name it under logs: in the topology');
+  if (isCut)
+    add(
+      'some log files',
+      'only the most recently written ones are read',
+      'name those that matter under logs: in the topology',
+    );
+  return blindSpots;
 };
 
 const whyNotUnderstood = (quality: LogQuality): Omit<Blindness, 'subject'> | undefined => {
   const { understood, unknown, unknownBy, isUndated } = quality;
-  const isMany = unknown >= MANY_UNKNOWN.share * (understood + unknown) && unknown >= MANY_UNKNOWN.lines;
-  if (isMany && unknownBy?.why) return { why: unknownBy.why, remedy: unknownBy.remedy ?? '' };
-  if (isMany) return { why: 'their format is not known', remedy: USE_KNOWN_FORMAT };
+  const hasManyUnknown =
+    unknown >= MANY_UNKNOWN.share * (understood + unknown) && unknown >= MANY_UNKNOWN.lines;
+  if (hasManyUnknown && unknownBy?.why) return { why: unknownBy.why, remedy: unknownBy.remedy ?? '' };
+  if (hasManyUnknown) return { why: 'their format is not known', remedy: USE_KNOWN_FORMAT };
   if (isUndated)
     return {
       why: 'they have no time in a known format',
@@ -178,7 +184,7 @@ const whyNotUnderstood = (quality: LogQuality): Omit<Blindness, 'subject'> | und
   return undefined;
 };
 
-const poorLogs = ({ qualities }: Coverage): readonly LogBlindSpot[] =>
+const partlyReadLogs = ({ qualities }: Coverage): readonly LogBlindSpot[] =>
   [...qualities].flatMap(([source, quality]): LogBlindSpot | [] => {
     const place = source.startsWith('/') ? source : `the journal of ${source}`;
     const why = whyNotUnderstood(quality);
@@ -239,9 +245,9 @@ const settingProblems = (server: RunningServer, { found, qualities }: Coverage):
   });
   // A second log, such as a copy on another host, hides nothing if the same site also has a good one.
   const countFor = (
-    all: readonly { readonly site?: string | undefined }[],
+    items: readonly { readonly site?: string | undefined }[],
     site: string | undefined,
-  ): number => all.filter((one) => one.site === site).length;
+  ): number => items.filter((item) => item.site === site).length;
   return problems
     .filter(({ site }) => countFor(problems, site) === countFor(settings, site))
     .map(({ site, ...why }) => ({
@@ -252,26 +258,35 @@ const settingProblems = (server: RunningServer, { found, qualities }: Coverage):
 };
 
 /** A server's requests count as observed if some were read, or if its configuration names a log that can be read. */
-const isAccountedFor = ({ writers, configuration }: RunningServer, { found, qualities }: Coverage): boolean =>
-  [...qualities.values()].some(
+const isAccountedFor = (
+  { writers, configuration }: RunningServer,
+  { found, qualities }: Coverage,
+): boolean => {
+  const hasRequestLines = [...qualities.values()].some(
     ({ unit, understood, unknown }) => writers.includes(unit) && understood + unknown > 0,
-  ) ||
-  found.files.some(({ unit, settings }) => writers.includes(unit) && settings.length > 0) ||
-  found.named.some(
+  );
+  const hasAccessLog = found.files.some(
+    ({ unit, settings }) => writers.includes(unit) && settings.length > 0,
+  );
+  const hasLogInClosedFolder = found.named.some(
     ({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found),
-  ) ||
+  );
+  if (hasRequestLines || hasAccessLog || hasLogInClosedFolder) return true;
+  if (configuration === undefined) return false;
   // A syslog server on UDP may be missing, but the journal gets whatever is sent to it.
-  configuration?.accessLogs.some(({ destination }) => destination.kind === 'journal' && !destination.isUdp) ||
+  const logsToJournal = configuration.accessLogs.some(
+    ({ destination }) => destination.kind === 'journal' && !destination.isUdp,
+  );
   // A load balancer may have only TCP listeners.
-  (configuration !== undefined &&
-    requestLogsOf(configuration).length === 0 &&
-    configuration.problems.length === 0);
+  const servesNoHttp = requestLogsOf(configuration).length === 0 && configuration.problems.length === 0;
+  return logsToJournal || servesNoHttp;
+};
 
-const serverProblems = (server: RunningServer, coverage: Coverage, others: readonly LogBlindSpot[]) => {
+const serverProblems = (server: RunningServer, coverage: Coverage, logSpots: readonly LogBlindSpot[]) => {
   const { unit, title, known, configuration } = server;
   const files = (configuration?.problems ?? []).map(({ path, ...why }) => ({ subject: path, ...why }));
   const settings = settingProblems(server, coverage);
-  const isExplained = [...others, ...settings].some((spot) => spot.unit === unit);
+  const isExplained = [...logSpots, ...settings].some((spot) => spot.unit === unit);
   if (isExplained || isAccountedFor(server, coverage)) return [...files, ...settings];
   const remedy = `${known.remedy}; if it has a log, name that under logs: in the topology`;
   const why = 'no current access log was found for it';
@@ -281,8 +296,8 @@ const serverProblems = (server: RunningServer, coverage: Coverage, others: reado
 /** All blind spots of a node's logs, each once. */
 export const logBlindSpots = (coverage: Coverage): readonly LogBlindSpot[] => {
   const { found, servers } = coverage;
-  const ofLogs = [...missingFiles(found), ...poorLogs(coverage)];
-  const ofServers = servers.flatMap((server) => serverProblems(server, coverage, ofLogs));
-  const all = [...ofServers, ...ofLogs, ...unreadableFiles(found), ...skippedFiles(found)];
-  return [...new Map(all.map((spot) => [spot.subject, spot])).values()];
+  const logSpots = [...missingFiles(found), ...partlyReadLogs(coverage)];
+  const serverSpots = servers.flatMap((server) => serverProblems(server, coverage, logSpots));
+  const blindSpots = [...serverSpots, ...logSpots, ...unreadableFiles(found), ...skippedFiles(found)];
+  return [...new Map(blindSpots.map((spot) => [spot.subject, spot])).values()];
 };

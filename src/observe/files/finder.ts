@@ -1,4 +1,8 @@
-/** Finds the log files of a node's services, which are in /var/log or named by the topology or by a configuration. */
+/**
+ * Finds the log files of a node's services, and the unit that each belongs to. A "named" log is one whose path is in
+ * the topology or in a web server's configuration. The unit of any other file is guessed from its name, or from hints
+ * that grep finds in /etc.
+ */
 
 import { posix } from 'node:path';
 import { isFrontPage } from '../../model/checks/kinds.ts';
@@ -37,39 +41,59 @@ export type NamedLog = {
   readonly access?: AccessLogSetting & { readonly syntax: LogSyntax };
 };
 
-export const logOwners = (topology: Topology, all: readonly UnitName[]): LogOwners => {
+export const logOwners = (topology: Topology, watchedUnits: readonly UnitName[]): LogOwners => {
   const serviceOf = (unit: UnitName) => serviceByUnit(topology, unit);
-  const units = all.filter((unit) => serviceOf(unit) && !isSystemOrJob(serviceOf(unit)));
-  const given = all.flatMap((unit) => (serviceOf(unit)?.logs ?? []).map((value) => ({ unit, value })));
-  return { units, given, proxies: units.filter((unit) => serviceOf(unit)?.checks.some(isFrontPage)) };
+  const units = watchedUnits.filter((unit) => serviceOf(unit) && !isSystemOrJob(serviceOf(unit)));
+  const topologyPaths = watchedUnits.flatMap((unit) =>
+    (serviceOf(unit)?.logs ?? []).map((value) => ({ unit, value })),
+  );
+  return {
+    units,
+    given: topologyPaths,
+    proxies: units.filter((unit) => serviceOf(unit)?.checks.some(isFrontPage)),
+  };
 };
 
 /** The settings with which units and programs name their log files, where the configuration is not parsed. */
-const KEYS =
+const LOG_SETTINGS =
   'StandardOutput|StandardError|error_log|ErrorLog|logfile|stdout_logfile|accesslog|logto|logger|output|filePath';
 /** Matches a line of grep: the file, then an account, the value of a setting, or the paths that logrotate rotates. */
 const HINT = new RegExp(
-  String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[|req-)?(?:${KEYS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
+  String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[|req-)?(?:${LOG_SETTINGS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
   'iu',
 );
 /** An option in a command line that names a log file, such as `--access-logfile /srv/app/access.log`. */
 const LOG_OPTION = /--[\w.-]{0,20}(?:logfile|logto|filepath)[ =](\/[^\s"]+)/giu;
 /** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
-const NO_LOG = /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
-export const isSystemLog = (path: string): boolean => NO_LOG.test(path);
+const IGNORED_PATH =
+  /^\/(?:dev|proc)\/|^\/var\/log\/(?:syslog|messages|secure|(?:auth|kern|mail|daemon|user)\.)/u;
+export const isSystemLog = (path: string): boolean => IGNORED_PATH.test(path);
 const FILES_MAX = 40;
+const HINT_LINES_MAX = 2000;
+const HINT_CHARS_MAX = 500;
+/** How many levels of /var/log are listed. */
+const VAR_LOG_DEPTH = 3;
+
+/** The maximum number of starting points in one `find` command. */
 const STARTS_MAX = 100;
 
 /** A line that names an account may also hold its password, so only lines with nothing but the name are matched. */
 export const hintCommands = (folders: readonly string[]) => [
-  killedAfter(2, 'grep', '-rsIiw', ...KEYS.split('|').flatMap((key) => ['-e', key]), '--', ...folders),
+  killedAfter(
+    2,
+    'grep',
+    '-rsIiw',
+    ...LOG_SETTINGS.split('|').flatMap((key) => ['-e', key]),
+    '--',
+    ...folders,
+  ),
   killedAfter(2, 'grep', '-rsIix', '-e', String.raw`\s*user\W*\w*-*\w*\W*`, '--', ...folders),
   ['grep', '-rs', '/', '/etc/logrotate.d'],
 ];
 
 const hintsIn = (line: string, units: readonly UnitName[]): readonly Hint[] => {
-  const [, , account, rest = ''] = HINT.exec(line) ?? [];
-  const paths = rest.match(/(?<![^\s"'=:])\/[^\s"';{]+/gu) ?? [];
+  const [, , account, value = ''] = HINT.exec(line) ?? [];
+  const paths = value.match(/(?<![^\s"'=:])\/[^\s"';{]+/gu) ?? [];
   const options = [...line.matchAll(LOG_OPTION)].map(([, path = '']) => path);
   const unit = ownerByName(line.slice(0, line.indexOf(':')), units);
   return (account ? [account] : [...paths, ...options]).map((value) => ({ unit, value }));
@@ -80,10 +104,12 @@ const readHints = async (shell: NodeShell, { units, proxies }: LogOwners) => {
   const names = [...new Set(units.flatMap(namesOf))].filter((name) => /^\w[\w.-]*$/u.test(name));
   const folders = ['systemd/system', ...names].map((name) => `/etc/${name}`);
   const { parts, ran } = await shell.parts({ all: hintCommands(folders) });
-  const hints = parts.all.slice(0, 2000).flatMap((line) => hintsIn(line.slice(0, 500), units));
+  const hints = parts.all
+    .slice(0, HINT_LINES_MAX)
+    .flatMap((line) => hintsIn(line.slice(0, HINT_CHARS_MAX), units));
   // A proxy often shares its account with the application, which is the likelier writer of a file.
   const rankOf = ({ unit = '' }: Hint): number => Number(proxies.includes(unit));
-  return ran.ok ? hints.toSorted((one, other) => rankOf(one) - rankOf(other)) : undefined;
+  return ran.ok ? hints.toSorted((a, b) => rankOf(a) - rankOf(b)) : undefined;
 };
 
 /** Whether the file is one that `pattern` names, or a rotated generation of it. A `*` stands for part of a name. */
@@ -102,23 +128,23 @@ const namedLogs = ({ given }: LogOwners, servers: ReadonlyMap<UnitName, Server>)
     if (configuration === undefined) return [];
     const { syntax, accessLogs, errorLogs } = configuration;
     const common = { unit, by: 'configuration' } as const;
-    const access = accessLogs.flatMap(({ destination, ...rest }) =>
+    const access = accessLogs.flatMap(({ destination, ...setting }) =>
       destination.kind === 'file'
-        ? { ...common, path: destination.path, access: { ...rest, destination, syntax } }
+        ? { ...common, path: destination.path, access: { ...setting, destination, syntax } }
         : [],
     );
     return [...access, ...errorLogs.map((path) => ({ ...common, path }))];
   }),
 ];
 
-/** The adopted files. A unit's settings for syslog give their formats. */
-const adoptedLogs = ({ adopted = new Map(), servers }: HintCache): readonly NamedLog[] =>
+/** The files that were assigned to a unit by their content. The unit's settings for syslog give their formats. */
+const logsFoundByContent = ({ adopted = new Map(), servers }: HintCache): readonly NamedLog[] =>
   [...adopted].flatMap(([unit, path]): readonly NamedLog[] => {
     const { accessLogs = [], syntax } = servers?.get(unit)?.configuration ?? {};
     const settings = accessLogs.filter(({ destination }) => destination.kind === 'journal');
     const log = { unit, path, by: 'content' } as const;
     return syntax && settings.length > 0
-      ? settings.map((one) => ({ ...log, access: { ...one, syntax } }))
+      ? settings.map((setting) => ({ ...log, access: { ...setting, syntax } }))
       : [log];
   });
 
@@ -129,7 +155,7 @@ const guessOwner = (
   units: readonly UnitName[],
 ) => {
   const pathHints = hints.filter(({ value }) => isNamedBy(value, path));
-  if (NO_LOG.test(path) || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return undefined;
+  if (IGNORED_PATH.test(path) || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return undefined;
   const accountHints = hints.filter(({ value }) => value === account && account !== 'root');
   return ownerByName(familyOf(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit;
 };
@@ -144,8 +170,8 @@ const commandsFor = (paths: readonly string[], folders: readonly string[]): read
       return { start, depth: Math.min(4, pattern.slice(start.length).split('/').length) };
     }),
   ].filter(({ start }) => isSafePath(start) && !/^\/(?:dev|proc)\//u.test(start));
-  return [...Map.groupBy(starts, ({ depth }) => depth)].map(([depth, same]) => {
-    const unique = [...new Set(same.map(({ start }) => start))].slice(0, STARTS_MAX);
+  return [...Map.groupBy(starts, ({ depth }) => depth)].map(([depth, group]) => {
+    const unique = [...new Set(group.map(({ start }) => start))].slice(0, STARTS_MAX);
     return listCommand(unique, depth, depth === 0 ? ANY_DAYS : RECENT_DAYS);
   });
 };
@@ -167,21 +193,27 @@ const isInVarLog = (path: string): boolean => path.startsWith('/var/log/');
 /** Lists /var/log, the links in it, and the named files in it. */
 const listVarLog = async (
   shell: NodeShell,
-  named: readonly string[],
+  namedPaths: readonly string[],
   isWanted: (link: string) => boolean,
   cache: HintCache,
 ) => {
   const listWithLinks = () => {
     const links = cache.links?.length ? [listCommand(cache.links, 2)] : [];
-    const deep = named.filter((path) => path.split('/').length > 6);
-    return list(shell, [...commandsFor(named, deep), ...links, listCommand(['/var/log'], 3)]);
+    const deepPaths = namedPaths.filter(
+      (path) => path.slice('/var/log/'.length).split('/').length > VAR_LOG_DEPTH,
+    );
+    return list(shell, [
+      ...commandsFor(namedPaths, deepPaths),
+      ...links,
+      listCommand(['/var/log'], VAR_LOG_DEPTH),
+    ]);
   };
-  const first = await listWithLinks();
-  const links = [...new Set(first?.links)]
+  const listing = await listWithLinks();
+  const links = [...new Set(listing?.links)]
     .filter((link) => isSafePath(link) && isWanted(link))
     .toSorted()
     .slice(0, STARTS_MAX);
-  if (first === undefined || links.join() === (cache.links ?? []).join()) return first;
+  if (listing === undefined || links.join() === (cache.links ?? []).join()) return listing;
   cache.links = links;
   return listWithLinks();
 };
@@ -205,55 +237,77 @@ export type FoundLogs = {
   readonly nowMs: number;
 };
 
-const asLogFile = (file: ListedFile, unit: UnitName, names: readonly NamedLog[]): LogFile => {
-  const settings = names.flatMap(({ access }) => access ?? []);
-  const written = new Map(
+const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog[]): LogFile => {
+  const settings = mentions.flatMap(({ access }) => access ?? []);
+  const syntaxByFormat = new Map(
     settings.flatMap(({ syntax, format }) => (format ? [[format, syntax] as const] : [])),
   );
-  const isErrorLog = names.some(({ by, access }) => by === 'configuration' && !access);
+  const isErrorLog = mentions.some(({ by, access }) => by === 'configuration' && !access);
   return {
     ...file,
     unit,
     settings,
-    formats: [...written].flatMap(([format, syntax]) => configuredFormats(syntax, format)),
+    formats: [...syntaxByFormat].flatMap(([format, syntax]) => configuredFormats(syntax, format)),
     isAccessLog: !isErrorLog && (settings.length > 0 || isNamedLikeAccessLog(file.path)),
     // Syslog mixes the requests with other lines.
-    hasOtherLines: names.some(({ by }) => by === 'content'),
-    isGiven: names.some(({ by }) => by === 'topology'),
+    hasOtherLines: mentions.some(({ by }) => by === 'content'),
+    isGiven: mentions.some(({ by }) => by === 'topology'),
   };
 };
 
 /** Assigns the listed files to their units. A file that is reached by several paths is kept once. */
-const assign = (
+const assignToUnits = (
   listings: readonly Listing[],
-  named: readonly NamedLog[],
-  guess: (file: ListedFile) => UnitName | undefined,
+  expectedLogs: readonly NamedLog[],
+  guessUnit: (file: ListedFile) => UnitName | undefined,
 ) => {
-  const owned = new Map<string, LogFile>();
+  const filesById = new Map<string, LogFile>();
   const unowned: ListedFile[] = [];
   for (const file of listings.flatMap(({ files }) => files).filter(({ path }) => !isCompressed(path))) {
-    const names = named.filter(({ path }) => isNamedBy(path, file.path));
-    const unit = names[0]?.unit ?? guess(file);
-    if (unit && (names.length > 0 || !owned.has(file.id))) owned.set(file.id, asLogFile(file, unit, names));
+    const mentions = expectedLogs.filter(({ path }) => isNamedBy(path, file.path));
+    const unit = mentions[0]?.unit ?? guessUnit(file);
+    if (unit && (mentions.length > 0 || !filesById.has(file.id)))
+      filesById.set(file.id, asLogFile(file, unit, mentions));
     else if (!unit && isSafePath(file.path)) unowned.push(file);
   }
-  const { plain = [], odd = [] } = Object.groupBy(owned.values(), ({ path }) =>
+  const { plain = [], odd = [] } = Object.groupBy(filesById.values(), ({ path }) =>
     isSafePath(path) ? 'plain' : 'odd',
   );
-  const newest = plain.toSorted((one, other) => other.writtenMs - one.writtenMs);
-  const files = newest.filter(({ isGiven }, at) => isGiven || at < FILES_MAX);
+  const newestFirst = plain.toSorted((a, b) => b.writtenMs - a.writtenMs);
+  const files = newestFirst.filter(({ isGiven }, index) => isGiven || index < FILES_MAX);
   const isRecent = ({ writtenMs }: LogFile): boolean =>
     (listings[0]?.nowMs ?? 0) - writtenMs < RECENT_DAYS * 86_400_000;
   return {
     files,
-    listed: newest,
+    listed: newestFirst,
     oddNames: odd.map(({ path }) => path).toSorted(),
     unowned,
     ownerless: unowned
       .flatMap(({ path, bytes }) => (isNamedLikeAccessLog(path) && bytes > 0 ? path : []))
       .toSorted()[0],
-    isCut: newest.some((file) => !files.includes(file) && isRecent(file)),
+    isCut: newestFirst.some((file) => !files.includes(file) && isRecent(file)),
   };
+};
+
+/** Returns a function that guesses the unit of a file that nothing names. */
+const createOwnerGuesser = (
+  servers: ReadonlyMap<UnitName, Server>,
+  hints: readonly Hint[],
+  units: readonly UnitName[],
+) => {
+  const webServers = [...servers].flatMap(([unit, { program }]) => (knownServer([program]) ? unit : []));
+  // In the folder of a web server, a file is named after a site, which may be the name of another unit.
+  return (file: Pick<ListedFile, 'path' | 'account'>) =>
+    (isInVarLog(file.path) && ownerByName(posix.dirname(file.path), webServers)) ||
+    guessOwner(file, hints, units);
+};
+
+const commandsOutsideVarLog = (namedPaths: readonly string[], hints: readonly Hint[]): readonly Command[] => {
+  const outsidePaths = namedPaths.filter((path) => !isInVarLog(path));
+  const hintedPaths = hints.flatMap(({ unit, value }) =>
+    unit && value.startsWith('/') && !isInVarLog(value) ? value : [],
+  );
+  return commandsFor(outsidePaths, [...outsidePaths, ...hintedPaths]);
 };
 
 /** Lists a node's log files. Resolves with undefined if the node does not answer. */
@@ -268,38 +322,34 @@ export const listFiles = async (
   cache.hints ??= await readHints(shell, owners);
   cache.servers ??= await readServers(shell, units);
   const { hints = [], servers = new Map() } = cache;
-  const named = namedLogs(owners, servers);
-  const paths = named.map(({ path }) => path);
-  const webServers = [...servers].flatMap(([unit, { program }]) => (knownServer([program]) ? unit : []));
-  // In the folder of a web server, a file is named after a site, which may be the name of another unit.
-  const guess = (file: Pick<ListedFile, 'path' | 'account'>) =>
-    (isInVarLog(file.path) && ownerByName(posix.dirname(file.path), webServers)) ||
-    guessOwner(file, hints, units);
+  const expectedLogs = namedLogs(owners, servers);
+  const paths = expectedLogs.map(({ path }) => path);
+  const guessUnit = createOwnerGuesser(servers, hints, units);
   const leadsToLogs = (link: string): boolean =>
-    guess({ path: link, account: '' }) !== undefined ||
+    guessUnit({ path: link, account: '' }) !== undefined ||
     [...paths, ...hints.map(({ value }) => value)].some((path) => `${path}/`.startsWith(`${link}/`));
-  const inside = await listVarLog(shell, paths.filter(isInVarLog), leadsToLogs, cache);
-  if (inside === undefined) return undefined;
+  const varLogListing = await listVarLog(shell, paths.filter(isInVarLog), leadsToLogs, cache);
+  if (varLogListing === undefined) return undefined;
 
   // This is a command of its own, because a forced command may allow only /var/log.
-  const elsewhere = paths.filter((path) => !isInVarLog(path));
-  const hinted = hints.flatMap(({ unit, value }) =>
-    unit && value.startsWith('/') && !isInVarLog(value) ? value : [],
-  );
-  const commands = commandsFor(elsewhere, [...elsewhere, ...hinted]);
-  const listings = [inside, ...((commands.length > 0 && [await list(shell, commands)]) || [])];
+  const commands = commandsOutsideVarLog(paths, hints);
+  const listings = commands.length > 0 ? [varLogListing, await list(shell, commands)] : [varLogListing];
   if (!listings.every((listing) => listing !== undefined)) return undefined;
-  const { listed, isCut, ...assigned } = assign(listings, [...named, ...adoptedLogs(cache)], guess);
+  const { listed, isCut, ...assignment } = assignToUnits(
+    listings,
+    [...expectedLogs, ...logsFoundByContent(cache)],
+    guessUnit,
+  );
   return {
-    ...assigned,
+    ...assignment,
     // A named file that exists but is too old to be among the files is not missing.
-    named: named.filter(
+    named: expectedLogs.filter(
       ({ path }) =>
-        assigned.files.some((one) => isNamedBy(path, one.path)) ||
-        !listed.some((one) => isNamedBy(path, one.path)),
+        assignment.files.some((file) => isNamedBy(path, file.path)) ||
+        !listed.some((file) => isNamedBy(path, file.path)),
     ),
     errors: new Map(listings.flatMap(({ errors }) => [...errors])),
     isCut: isCut || listings.some(({ isIncomplete }) => isIncomplete),
-    nowMs: inside.nowMs,
+    nowMs: varLogListing.nowMs,
   };
 };

@@ -69,74 +69,88 @@ const isRotated = (file: LogFile, files: readonly LogFile[], isNew: boolean): bo
 /** The byte offset up to which each file has been read, by `LogFile.id`. */
 export type Offsets = ReadonlyMap<string, number | undefined>;
 
+/** The fields that all ranges of a file have in common. */
+const rangeFieldsOf = (file: LogFile) => ({
+  file,
+  source: file.path,
+  formats: file.formats,
+  hidesText: file.isAccessLog,
+  hasOnlyRequests: file.isAccessLog && !file.hasOtherLines,
+});
+
+/** The range from `offset` to the end of the file, or only its last `maxBytes`. */
+const tailRange = (file: LogFile, age: FileRange['age'], offset: number, maxBytes: number): FileRange => {
+  const from = Math.max(offset, file.bytes - maxBytes);
+  const skipped = age === 'new' ? from - offset : 0;
+  return {
+    ...rangeFieldsOf(file),
+    age,
+    from,
+    bytes: file.bytes - from,
+    skipped,
+    isMidLine: from > offset,
+    isDated: age !== 'past',
+  };
+};
+
+/** The ranges for the first reading of a file: a sample of its beginning if it is large, and its end. */
+const firstRanges = (file: LogFile, maxBytes: number): readonly FileRange[] => {
+  const tail = tailRange(file, 'latest', 0, maxBytes);
+  const head = { ...rangeFieldsOf(file), age: 'past', from: 0, bytes: SAMPLE_BYTES, skipped: 0 } as const;
+  if (file.isAccessLog) return tail.from >= SAMPLE_BYTES ? [head, tail] : [tail];
+  if (file.bytes < 2 * HEAD_BYTES) return [tail];
+  // Only the last lines of a range are sent, so the first sample of a text log is small.
+  return [
+    { ...head, bytes: HEAD_BYTES },
+    { ...tailRange(file, 'latest', HEAD_BYTES, maxBytes), isMidLine: true },
+  ];
+};
+
 /** Chooses the byte ranges for the next reading. `offsets` is undefined before the first reading. */
 export const rangesToRead = (files: readonly LogFile[], offsets?: Offsets): readonly FileRange[] => {
-  const readable = files.filter((file) => file.isReadable);
-  const grown = readable.filter(({ id, bytes }) => bytes !== (offsets?.get(id) ?? 0));
-  const limit = Math.min(RANGE_BYTES, Math.floor(READING_BYTES / (grown.length || 1)));
-  return grown.flatMap((file): readonly FileRange[] => {
-    const common = {
-      file,
-      source: file.path,
-      formats: file.formats,
-      hidesText: file.isAccessLog,
-      hasOnlyRequests: file.isAccessLog && !file.hasOtherLines,
-    };
-    const tail = (age: FileRange['age'], offset: number, maxBytes: number): FileRange => {
-      const from = Math.max(offset, file.bytes - maxBytes);
-      const skipped = age === 'new' ? from - offset : 0;
-      return {
-        ...common,
-        age,
-        from,
-        bytes: file.bytes - from,
-        skipped,
-        isMidLine: from > offset,
-        isDated: age !== 'past',
-      };
-    };
+  const changedFiles = files.filter(
+    ({ isReadable, id, bytes }) => isReadable && bytes !== (offsets?.get(id) ?? 0),
+  );
+  const maxBytes = Math.min(RANGE_BYTES, Math.floor(READING_BYTES / (changedFiles.length || 1)));
+  return changedFiles.flatMap((file): readonly FileRange[] => {
     const offset = offsets?.get(file.id);
     // A file that has shrunk was truncated by `copytruncate`.
-    if (offset !== undefined) return [tail('new', offset > file.bytes ? 0 : offset, limit)];
-    if (isRotated(file, files, offsets !== undefined))
-      return offsets ? [] : [tail('past', 0, Math.min(limit, SAMPLE_BYTES))];
-    const latest = tail('latest', 0, limit);
-    const head = { ...common, age: 'past', from: 0, bytes: SAMPLE_BYTES, skipped: 0 } as const;
-    if (common.hidesText) return latest.from >= SAMPLE_BYTES ? [head, latest] : [latest];
-    // Only the last lines of a range are sent, so the first sample of a text log is small.
-    const rest = { ...tail('latest', HEAD_BYTES, limit), isMidLine: true };
-    return file.bytes < 2 * HEAD_BYTES ? [latest] : [{ ...head, bytes: HEAD_BYTES }, rest];
+    if (offset !== undefined) return [tailRange(file, 'new', offset > file.bytes ? 0 : offset, maxBytes)];
+    if (!isRotated(file, files, offsets !== undefined)) return firstRanges(file, maxBytes);
+    return offsets ? [] : [tailRange(file, 'past', 0, Math.min(maxBytes, SAMPLE_BYTES))];
   });
 };
 
 /** An incomplete last line is read again, unless it is longer than this. */
 const LINE_BYTES = 64 * 1024;
-const ABSENT_KEPT = 200;
+const MAX_ABSENT_FILES = 200;
 
 /** The offsets after a reading. A range that was not read is tried again, and a file without a range is skipped. */
 export const offsetsAfter = (
   files: readonly LogFile[],
   ranges: readonly Range[],
-  read: readonly { readonly range: Range; readonly content: RangeContent }[],
-  before: Offsets | undefined,
+  results: readonly { readonly range: Range; readonly content: RangeContent }[],
+  previousOffsets: Offsets | undefined,
 ): Offsets => {
   const offsets = files.map(({ id, path, bytes, isReadable }) => {
-    const { range, content } = read.findLast((one) => one.range.source === path) ?? {};
-    if (range && content)
-      return [id, range.from + (range.bytes - content.bytes > LINE_BYTES ? range : content).bytes] as const;
+    const { range, content } = results.findLast((result) => result.range.source === path) ?? {};
+    if (range && content) {
+      const isLastLineTooLong = range.bytes - content.bytes > LINE_BYTES;
+      return [id, range.from + (isLastLineTooLong ? range.bytes : content.bytes)] as const;
+    }
     const isSkipped = isReadable && !ranges.some(({ source }) => source === path);
-    return [id, isSkipped ? bytes : before?.get(id)] as const;
+    return [id, isSkipped ? bytes : previousOffsets?.get(id)] as const;
   });
   // A file may be missing from one listing, and must not be read anew when it returns.
-  const absent = [...(before ?? [])].filter(([id]) => !files.some((file) => file.id === id));
-  return new Map([...absent.slice(-ABSENT_KEPT), ...offsets]);
+  const absentOffsets = [...(previousOffsets ?? [])].filter(([id]) => !files.some((file) => file.id === id));
+  return new Map([...absentOffsets.slice(-MAX_ABSENT_FILES), ...offsets]);
 };
 
 /** Resolves with the ranges that were read completely; with undefined if the node does not answer. */
-export const readContents = async <One extends Range>(shell: NodeShell, ranges: readonly One[]) => {
+export const readContents = async <AnyRange extends Range>(shell: NodeShell, ranges: readonly AnyRange[]) => {
   const limits = { maxBytes: READING_BYTES, isShared: true };
-  const ran = ranges.length === 0 ? undefined : await shell.run(readCommand(ranges), limits);
-  if (ran?.ok === false) return undefined;
-  const contents = parseRanges(ran?.stdout ?? '', ranges);
-  return ranges.flatMap((range, at) => (contents[at] ? { range, content: contents[at] } : []));
+  const result = ranges.length === 0 ? undefined : await shell.run(readCommand(ranges), limits);
+  if (result?.ok === false) return undefined;
+  const contents = parseRanges(result?.stdout ?? '', ranges);
+  return ranges.flatMap((range, index) => (contents[index] ? { range, content: contents[index] } : []));
 };

@@ -59,16 +59,18 @@ export const listCommand = (starts: readonly string[], depth: number, days = REC
   );
 
 export const NOW_COMMAND = ['date', '+%s.%N'];
-/** The exit code of `timeout` when it has killed the command. */
-const KILLED = 137;
+const RECORDS_MAX = 20_000;
 
-const parseRecord = (record: string, next: string | undefined): ListedFile | [] => {
-  const [, id, bytes, written, zone = '', account = '', group, mode = '', path] =
+/** The exit code of `timeout` when it has killed the command. */
+const EXIT_KILLED = 137;
+
+const parseRecord = (record: string, nextRecord: string | undefined): ListedFile | [] => {
+  const [, id, bytes, writtenSeconds, zone = '', account = '', group, mode = '', path] =
     PARSED_RECORD.exec(record) ?? [];
   if (id === undefined || path === undefined) return [];
   const mayGroupRead = (Number.parseInt(mode, 8) & GROUP_MAY_READ) !== 0 && group !== 'root';
-  const common = { id, path, zone, account, bytes: Number(bytes), writtenMs: Number(written) * 1000 };
-  return { ...common, readerGroup: mayGroupRead ? group : undefined, isReadable: next === 'readable' };
+  const common = { id, path, zone, account, bytes: Number(bytes), writtenMs: Number(writtenSeconds) * 1000 };
+  return { ...common, readerGroup: mayGroupRead ? group : undefined, isReadable: nextRecord === 'readable' };
 };
 
 /** Such a link is not followed, because a service could point it at a file of the ssh account. */
@@ -91,30 +93,30 @@ export type Listing = {
 
 /** Runs commands of `listCommand` in one line. Resolves with undefined if the node does not answer. */
 export const list = async (shell: NodeShell, commands: readonly Command[]): Promise<Listing | undefined> => {
-  const ran = await shell.run(remoteSequence([NOW_COMMAND, ...commands]), { isShared: true });
-  if (!ran.ok) return undefined;
+  const result = await shell.run(remoteSequence([NOW_COMMAND, ...commands]), { isShared: true });
+  if (!result.ok) return undefined;
   // A login script may print lines before the time.
-  const date = /^(\d{9,11}\.\w{0,9})\r?\n/mu.exec(ran.stdout);
-  const records = ran.stdout
+  const date = /^(\d{9,11}\.\w{0,9})\r?\n/mu.exec(result.stdout);
+  const records = result.stdout
     .slice((date?.index ?? 0) + (date?.[0].length ?? 0))
-    .split('\0', 20_000)
+    .split('\0', RECORDS_MAX)
     .slice(0, -1);
-  const errors = [...ran.stderr.matchAll(/^find: [^/\n]{0,3}(\/[\w./:@+-]*)[^:\n]{0,3}: (.*)$/gmu)];
+  const errors = [...result.stderr.matchAll(/^find: [^/\n]{0,3}(\/[\w./:@+-]*)[^:\n]{0,3}: (.*)$/gmu)];
   const links = records.flatMap((record) => {
     const [, owner, path] = /^link (\d+) (\/.*)$/su.exec(record) ?? [];
     return path === undefined ? [] : { path, isOfRoot: owner === '0' };
   });
-  const foreign = new Set(links.flatMap(({ path, isOfRoot }) => (isOfRoot ? [] : path)));
+  const foreignLinks = new Set(links.flatMap(({ path, isOfRoot }) => (isOfRoot ? [] : path)));
   return {
     nowMs: Math.round(Number.parseFloat(date?.[1] ?? '') * 1000) || 0,
     files: records
-      .flatMap((record, at) => parseRecord(record, records[at + 1]))
-      .filter(({ path }) => !foreign.has(path)),
+      .flatMap((record, index) => parseRecord(record, records[index + 1]))
+      .filter(({ path }) => !foreignLinks.has(path)),
     links: links.flatMap(({ path, isOfRoot }) => (isOfRoot ? path : [])),
     errors: new Map([
-      ...[...foreign].map((path) => [path, FOREIGN_LINK] as const),
+      ...[...foreignLinks].map((path) => [path, FOREIGN_LINK] as const),
       ...errors.map(([, path = '', error = '']) => [path, error] as const),
     ]),
-    isIncomplete: ran.truncated || ran.exitCode === KILLED,
+    isIncomplete: result.truncated || result.exitCode === EXIT_KILLED,
   };
 };

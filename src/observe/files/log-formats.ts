@@ -44,51 +44,52 @@ const fileSchema = () => {
 };
 type KnownLogs = z.output<ReturnType<typeof fileSchema>>;
 export type KnownServer = KnownLogs['servers'][number];
-type WrittenFormat = KnownServer['formats'][number];
+type FormatDefinition = KnownServer['formats'][number];
 
 /** The build puts the file here as JSON. */
 declare const PLASMATOP_ACCESS_LOGS: string | undefined;
 
-let known: KnownLogs | undefined;
+let cachedFile: KnownLogs | undefined;
 
 /** The content of the file. Throws if it is invalid, which fails the build. */
 export const knownLogs = (): KnownLogs => {
-  known ??=
+  cachedFile ??=
     typeof PLASMATOP_ACCESS_LOGS === 'string'
       ? (JSON.parse(PLASMATOP_ACCESS_LOGS) as KnownLogs)
       : fileSchema().parse(
           parse(readFileSync(join(import.meta.dirname, '../../../known/logs/access-logs.yaml'), 'utf8')),
         );
-  return known;
+  return cachedFile;
 };
 
-const keyedFields = (keys: WrittenFormat['json'] = {}): readonly KeyedField[] =>
-  Object.entries(keys).flatMap(([name, all]) => all.map((key) => ({ ...plainField(name), key })));
+const keyedFields = (keys: FormatDefinition['json'] = {}): readonly KeyedField[] =>
+  Object.entries(keys).flatMap(([name, aliases]) => aliases.map((key) => ({ ...plainField(name), key })));
 
-const layoutsOfWritten = ({ line, json, pairs, ...signs }: WrittenFormat): readonly Layout[] => {
-  if (line !== undefined) return layoutsOf(parseFormat('plain', line), signs, keyedFields(pairs));
-  return [keyedLayout(json ? 'json' : 'pairs', keyedFields(json ?? pairs), signs)];
+const compileLayouts = ({ line, json, pairs, ...markers }: FormatDefinition): readonly Layout[] => {
+  if (line !== undefined) return layoutsOf(parseFormat('plain', line), markers, keyedFields(pairs));
+  return [keyedLayout(json ? 'json' : 'pairs', keyedFields(json ?? pairs), markers)];
 };
 
-let defaults: readonly LogFormat[] | undefined;
+let cachedDefaults: readonly LogFormat[] | undefined;
 
 /** The formats that are tried on a line for which no configuration gives one, in order. */
 export const defaultFormats = (): readonly LogFormat[] => {
-  defaults ??= [...knownLogs().servers, knownLogs().common].flatMap(({ formats, outcomes }) =>
-    formats.flatMap((written) =>
-      layoutsOfWritten(written).map((layout) => ({
+  cachedDefaults ??= [...knownLogs().servers, knownLogs().common].flatMap(({ formats, outcomes }) =>
+    formats.flatMap((definition) =>
+      compileLayouts(definition).map((layout) => ({
         layout,
         outcomes,
-        mayOmitSuccesses: written.mayOmitSuccesses,
+        mayOmitSuccesses: definition.mayOmitSuccesses,
       })),
     ),
   );
-  return defaults;
+  return cachedDefaults;
 };
 
 /** Compiles a format from a server's configuration. The flags that mark lines of its default format still apply. */
 export const configuredFormats = (syntax: LogSyntax, format: string): readonly LogFormat[] => {
-  const { outcomes = [], formats = [] } = knownLogs().servers.find((one) => one.syntax === syntax) ?? {};
+  const { outcomes = [], formats = [] } =
+    knownLogs().servers.find((server) => server.syntax === syntax) ?? {};
   const layouts = layoutsOf(parseFormat(syntax, format), { flags: formats[0]?.flags });
   return layouts.map((layout) => ({ layout, outcomes }));
 };

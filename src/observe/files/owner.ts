@@ -7,8 +7,8 @@ import type { UnitName } from '../../model/topology.ts';
 export const namesOf = (unit: UnitName): readonly string[] => {
   const name = systemdName(unit).replace(/\.\w+$/u, '');
   const [template = ''] = name.split('@', 1);
-  const [firstWord = ''] = template.split('-', 1);
-  return [name.replace('@', '-'), template, firstWord, /^[a-z]*/iu.exec(firstWord)?.[0] ?? ''];
+  const [prefix = ''] = template.split('-', 1);
+  return [name.replace('@', '-'), template, prefix, /^[a-z]*/iu.exec(prefix)?.[0] ?? ''];
 };
 
 /**
@@ -20,9 +20,9 @@ export const ownerByName = (path: string, units: readonly UnitName[]): UnitName 
   for (const part of path.split('/').toReversed()) {
     const stem = part.replace(/\.service\.d$|\.[a-z]+(?:[.-][\d-]+)?$/u, '');
     const [best] = names
-      .map(({ unit, names: own }) => ({ unit, rank: stem === '' ? -1 : own.indexOf(stem) }))
+      .map(({ unit, names: candidates }) => ({ unit, rank: stem === '' ? -1 : candidates.indexOf(stem) }))
       .filter(({ rank }) => rank >= 0)
-      .toSorted((one, other) => one.rank - other.rank);
+      .toSorted((a, b) => a.rank - b.rank);
     if (best !== undefined) return best.unit;
   }
   return undefined;

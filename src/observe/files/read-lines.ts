@@ -10,14 +10,14 @@ import { type HintCache, type LogOwners, listFiles } from './finder.ts';
 import * as follow from './follow.ts';
 import type { Range } from './read-ranges.ts';
 
-type Ask = Omit<JournalAsk, 'follow'> & Pick<Range, 'showsFailures'>;
+type FileQuery = Omit<JournalAsk, 'follow'> & Pick<Range, 'showsFailures'>;
 
 /** A log file records neither boot nor invocation, so a query for a particular one excludes all files. */
-const isWanted = ({ units, boot, invocations }: Ask, file: follow.LogFile): boolean =>
+const isWanted = ({ units, boot, invocations }: FileQuery, file: follow.LogFile): boolean =>
   !boot && !invocations && (units.length === 0 || unitSet(units).has(file.unit));
 
 /** Filters entries by priority and age. `since` is a relative time such as `-60s`. */
-const filterEntries = (entries: readonly LogEntry[], { priority = 7, since }: Ask, nowMs: number) => {
+const filterEntries = (entries: readonly LogEntry[], { priority = 7, since }: FileQuery, nowMs: number) => {
   const fromMs = since === undefined ? 0 : nowMs + 1000 * Number.parseInt(since, 10);
   return entries.filter(({ line }) => line.priority <= priority && line.atMs >= fromMs);
 };
@@ -26,26 +26,31 @@ const filterEntries = (entries: readonly LogEntry[], { priority = 7, since }: As
 export type FileCursor = HintCache & { offsets?: follow.Offsets };
 
 /**
- * Reads the last lines of the units' files or, with a `cursor` from an earlier call, the new ones. `shed` counts the
+ * Reads the last lines of the units' files or, with a `cursor` from an earlier call, the new ones. It also counts the
  * new lines that were dropped. Access logs are read only with `showsFailures`.
  */
-export const readFiles = async (shell: NodeShell, owners: LogOwners, ask: Ask, cursor: FileCursor = {}) => {
-  const { files: all, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
-  const { showsFailures = false } = ask;
-  const files = (all ?? []).filter(
-    (file) => file.isReadable && isWanted(ask, file) && (showsFailures || !file.isAccessLog),
+export const readFiles = async (
+  shell: NodeShell,
+  owners: LogOwners,
+  query: FileQuery,
+  cursor: FileCursor = {},
+) => {
+  const { files: allFiles, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
+  const { showsFailures = false } = query;
+  const files = (allFiles ?? []).filter(
+    (file) => file.isReadable && isWanted(query, file) && (showsFailures || !file.isAccessLog),
   );
-  const isEnd = ({ from, bytes, file }: follow.FileRange): boolean => from + bytes === file.bytes;
+  const reachesEndOfFile = ({ from, bytes, file }: follow.FileRange): boolean => from + bytes === file.bytes;
   const ranges = follow
     .rangesToRead(files, cursor.offsets)
-    .filter(isEnd)
+    .filter(reachesEndOfFile)
     .map((range) => ({ ...range, showsFailures }));
-  const read = (await follow.readContents(shell, ranges)) ?? [];
-  if (all) cursor.offsets = follow.offsetsAfter(files, ranges, read, cursor.offsets);
-  const entries = read.flatMap(({ range, content }) => fileEntries(range.file, content.text));
-  const fresh = read.flatMap(({ range, content }) => (range.age === 'new' ? content : []));
-  const shed = fresh.reduce((sum, { textCount, text }) => sum + textCount - text.length, 0);
-  return { entries: filterEntries(entries, ask, nowMs), shed, nowMs };
+  const results = (await follow.readContents(shell, ranges)) ?? [];
+  if (allFiles) cursor.offsets = follow.offsetsAfter(files, ranges, results, cursor.offsets);
+  const entries = results.flatMap(({ range, content }) => fileEntries(range.file, content.text));
+  const newContents = results.flatMap(({ range, content }) => (range.age === 'new' ? content : []));
+  const droppedCount = newContents.reduce((sum, { textCount, text }) => sum + textCount - text.length, 0);
+  return { entries: filterEntries(entries, query, nowMs), shed: droppedCount, nowMs };
 };
 
 /** Only the end of a file is searched, which bounds the cost for the node. */
@@ -57,16 +62,18 @@ const SEARCH_SCRIPT = `p=$1 n=$2; shift 2; for f; do echo ${marker('file')}; tai
  * Searches the files, access logs included. `isCut`: older matches may exist. `hasFailed`: any match may be missing.
  * `unreadable`: the path of a file that the account may not read.
  */
-export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, ask: Ask) => {
-  const { files: all = [], nowMs = 0 } = (await listFiles(shell, owners)) ?? {};
-  const wanted = all.filter((file) => isWanted(ask, file));
-  const files = wanted.filter(({ isReadable }) => isReadable);
-  const unreadable = wanted.find(({ isReadable }) => !isReadable)?.path;
-  const args = [SEARCH_SCRIPT, 'sh', pattern, `${ask.lines + 1}`, ...files.map(({ path }) => path)];
-  const ran = files[0] && (await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...args]));
-  const [, ...matches] = splitAtMarkers(ran?.ok ? ran.stdout : '', ['file']);
-  const entries = files.flatMap((file, at) => fileEntries(file, matches[at]?.lines ?? [], false));
-  const hasFailed = ran && (!ran.ok || ran.truncated || ran.exitCode !== 0 || ran.stderr.includes('grep:'));
+export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, query: FileQuery) => {
+  const { files: allFiles = [], nowMs = 0 } = (await listFiles(shell, owners)) ?? {};
+  const wantedFiles = allFiles.filter((file) => isWanted(query, file));
+  const files = wantedFiles.filter(({ isReadable }) => isReadable);
+  const unreadable = wantedFiles.find(({ isReadable }) => !isReadable)?.path;
+  const args = [SEARCH_SCRIPT, 'sh', pattern, `${query.lines + 1}`, ...files.map(({ path }) => path)];
+  const result =
+    files.length === 0 ? undefined : await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...args]);
+  const [, ...matches] = splitAtMarkers(result?.ok ? result.stdout : '', ['file']);
+  const entries = files.flatMap((file, index) => fileEntries(file, matches[index]?.lines ?? [], false));
+  const hasFailed =
+    result && (!result.ok || result.truncated || result.exitCode !== 0 || result.stderr.includes('grep:'));
   const isCut = files.some(({ bytes }) => bytes > SEARCH_BYTES);
-  return { entries: filterEntries(entries, ask, nowMs), isCut, hasFailed, unreadable };
+  return { entries: filterEntries(entries, query, nowMs), isCut, hasFailed, unreadable };
 };

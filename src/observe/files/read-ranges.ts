@@ -82,6 +82,9 @@ const KILL_AFTER_S = 5;
 
 const formatsOf = ({ formats = [] }: Range): readonly LogFormat[] => [...formats, ...defaultFormats()];
 
+/**
+ * Encodes the options of a range as letters for the awk program. The underscore keeps the argument from being empty.
+ */
 const flagsOf = ({
   source,
   isMidLine,
@@ -115,15 +118,20 @@ export const readCommand = (ranges: readonly Range[]): Command => {
   return [...script, table.join('+') || '-', ...ranges.flatMap(argumentsOf)];
 };
 
-const REQUESTS =
+/**
+ * Matches `requests TIME LAYOUT PATH STATUS FLAGS CLIENTS COUNT MEAN_MS`, followed by `MS:COUNT` for each histogram
+ * bucket.
+ */
+const REQUESTS_LINE =
   /^requests (\d{1,10}) (\d{1,4}) (\/[\w./*-]{0,100}) (\d{1,3}) ([\w-]{1,2}) (path|log|-) (\d{1,9}) (\d{1,12}|-)((?: \d{1,9}:\d{1,9}){0,700})$/u;
-const SUMMARY = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
+/** Matches the last line of a range: `read BYTES TEXT_LINES PARSED UNPARSED SUCCESSES LAST_TIME`. */
+const SUMMARY_LINE = /^read (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,9}) (\d{1,10})$/u;
 const OTHERS_SERVED = { path: 'same-path', log: 'other-paths' } as const;
 
 /** Parses one line of counts, and classifies its requests by the rules of their format. */
 const parseCounts = (line: string, formats: readonly LogFormat[]) => {
   const [, seconds, layout, path, status, flags = '', clients, count, mean, buckets = ''] =
-    REQUESTS.exec(line) ?? [];
+    REQUESTS_LINE.exec(line) ?? [];
   if (path === undefined) return [];
   const meanMs = mean === '-' ? undefined : Number(mean);
   const { outcomes = [], mayOmitSuccesses } = formats[Number(layout) - 1] ?? {};
@@ -143,27 +151,27 @@ const parseCounts = (line: string, formats: readonly LogFormat[]) => {
 };
 
 const parseRange = (lines: Lines, range: Range): RangeContent | undefined => {
-  const [bytes, textCount = 0, parsed = 0, unparsed = 0, successes = 0, lastSeconds = 0] =
-    SUMMARY.exec(lines.findLast(Boolean) ?? '')
+  const [bytes, textCount = 0, parsedCount = 0, unparsedCount = 0, successes = 0, lastSeconds = 0] =
+    SUMMARY_LINE.exec(lines.findLast(Boolean) ?? '')
       ?.slice(1)
       .map(Number) ?? [];
   if (bytes === undefined) return undefined;
   const formats = formatsOf(range);
   const counts = lines.flatMap((line) => parseCounts(line, formats));
-  const unknown = counts.flatMap(({ result, count }) =>
+  const unclassified = counts.flatMap(({ result, count }) =>
     result.kind === 'unknown' ? { ...result, count } : [],
   );
-  const unknownCount = unknown.reduce((sum, { count }) => sum + count, 0);
+  const unknownCount = unclassified.reduce((sum, { count }) => sum + count, 0);
   return {
     bytes,
     textCount,
     text: lines.flatMap((line) => (line.startsWith('text ') ? line.slice('text '.length) : [])),
-    requests: counts.flatMap(({ result, ...rest }) =>
-      result.kind === 'counted' ? { ...rest, outcome: result.outcome } : [],
+    requests: counts.flatMap(({ result, ...fields }) =>
+      result.kind === 'counted' ? { ...fields, outcome: result.outcome } : [],
     ),
-    understood: Math.max(0, parsed - unknownCount),
-    unknown: unparsed + unknownCount,
-    unknownBy: unknown.find(({ rule }) => rule)?.rule,
+    understood: Math.max(0, parsedCount - unknownCount),
+    unknown: unparsedCount + unknownCount,
+    unknownBy: unclassified.find(({ rule }) => rule)?.rule,
     hasSuccesses: successes > 0,
     lastLineMs: lastSeconds * 1000,
   };
@@ -175,5 +183,5 @@ export const parseRanges = (
   ranges: readonly Range[],
 ): readonly (RangeContent | undefined)[] => {
   const [, ...sections] = splitAtMarkers(stdout, ['range']);
-  return ranges.map((range, at) => parseRange(sections[at]?.lines ?? [], range));
+  return ranges.map((range, index) => parseRange(sections[index]?.lines ?? [], range));
 };

@@ -1,5 +1,5 @@
 /**
- * Tracks which nodes are calm. The secondary checks and the collectors of a calm node run less often, while the main
+ * Tracks which nodes are stable. The secondary checks and the collectors of a stable node run less often, while the main
  * check of each instance keeps its interval. Any sign of a change wakes the node, which restores the normal intervals.
  */
 import type { Clock } from '../../lib/clock.ts';
@@ -11,18 +11,18 @@ const AWAKE_MS = 30_000;
 
 export type Calm = ReturnType<typeof createCalm>;
 
-/** `onWoken` is called when a calm node wakes, so that the caller can run the polls that were slowed down. */
+/** `onWoken` is called when a stable node wakes, so that the caller can run the polls that were slowed down. */
 export const createCalm = (clock: Clock, nodeCount: number, onWoken: (node: NodeName) => void) => {
-  // A large cluster starts calm, because its logins already keep this process busy.
+  // A large cluster starts stable, because its logins already keep this process busy.
   const startMs = nodeCount <= SMALL_CLUSTER ? clock.monotonic() : -Infinity;
   const wokenMs = new Map<NodeName, number>();
   const isCalm = (node: NodeName): boolean => clock.monotonic() - (wokenMs.get(node) ?? startMs) >= AWAKE_MS;
   return {
     isCalm,
     wake: (node: NodeName): void => {
-      const wasCalm = isCalm(node);
+      const wasStable = isCalm(node);
       wokenMs.set(node, clock.monotonic());
-      if (wasCalm) onWoken(node);
+      if (wasStable) onWoken(node);
     },
   };
 };

@@ -1,4 +1,4 @@
-/** The list of all collectors, in the order in which they first run. observe/systemd/collector.ts explains their form. */
+/** The list of all collectors, in the order in which they first run. Each reads one subject from a node. */
 import { logFilesCollector } from '../files/collector.ts';
 
 import { hostCollector } from '../systemd/ask-host.ts';

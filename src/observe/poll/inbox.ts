@@ -20,11 +20,11 @@ const PUSH_PACE_MS = 50;
  * In a large cluster, the next delivery waits `factor` times the duration of the last, which leaves time for keys. After
  * a gap of ten seconds, the diagnosis would assume that this process was suspended.
  */
-const RESTS = { news: { factor: 8, maxMs: 1000 }, routine: { factor: 50, maxMs: 6000 } };
+const COOLDOWNS = { change: { factor: 8, maxMs: 1000 }, routine: { factor: 50, maxMs: 6000 } };
 
 type InboxOptions = {
   readonly clock: Clock;
-  /** Whether the cluster is large enough for `RESTS`. */
+  /** Whether the cluster is large enough for `COOLDOWNS`. */
   readonly isLarge?: () => boolean;
   readonly deliver: (observations: readonly Observation[]) => void;
 };
@@ -41,29 +41,29 @@ const factsIn = (observation: Observation, node: NodeName, unit: UnitName): Unit
 
 /** Creates an inbox, which buffers all observations until `start` is called. */
 export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
-  let waiting: Observation[] = [];
+  let pending: Observation[] = [];
   let state: 'new' | 'running' | 'stopped' = 'new';
   let timer: NodeJS.Timeout | undefined;
   let dueMs = Number.POSITIVE_INFINITY;
-  let tookMs = 0;
+  let deliveryDurationMs = 0;
   let deliveredMs = Number.NEGATIVE_INFINITY;
 
   const flush = (): void => {
-    const observations = waiting;
-    waiting = [];
+    const observations = pending;
+    pending = [];
     dueMs = Number.POSITIVE_INFINITY;
     deliveredMs = clock.monotonic();
     deliver(observations);
-    tookMs = isLarge?.() ? clock.monotonic() - deliveredMs : 0;
+    deliveryDurationMs = isLarge?.() ? clock.monotonic() - deliveredMs : 0;
   };
-  const restMs = (before: keyof typeof RESTS): number =>
-    Math.min(RESTS[before].maxMs, RESTS[before].factor * tookMs);
-  const delayMs = (leastMs: number, afterDeliveryMs: number): number =>
-    Math.max(leastMs, deliveredMs + afterDeliveryMs - clock.monotonic());
+  const cooldownMs = (kind: keyof typeof COOLDOWNS): number =>
+    Math.min(COOLDOWNS[kind].maxMs, COOLDOWNS[kind].factor * deliveryDurationMs);
+  const delayMs = (minMs: number, afterDeliveryMs: number): number =>
+    Math.max(minMs, deliveredMs + afterDeliveryMs - clock.monotonic());
 
-  const take = (observation: Observation, waitMs: number): void => {
+  const enqueue = (observation: Observation, waitMs: number): void => {
     if (state === 'stopped') return;
-    waiting.push(observation);
+    pending.push(observation);
     const nowMs = clock.monotonic();
     if (state !== 'running' || nowMs + waitMs >= dueMs) return;
     clearTimeout(timer);
@@ -74,26 +74,26 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
   return {
     /** Takes a poll result. `isRoutine`: the result holds nothing new, and can wait for the next delivery. */
     observe: (observation: Observation, isRoutine = false): void =>
-      take(observation, isRoutine ? Number.POSITIVE_INFINITY : delayMs(BATCH_MS, restMs('news'))),
-    /** Takes an event that should be drawn at once. The change of a unit does not wait for a rest. */
+      enqueue(observation, isRoutine ? Number.POSITIVE_INFINITY : delayMs(BATCH_MS, cooldownMs('change'))),
+    /** Takes an event that should be drawn at once. The change of a unit does not wait for a cooldown. */
     push: (observation: Observation): void =>
-      take(
+      enqueue(
         observation,
-        delayMs(PUSH_MS, Math.max(PUSH_PACE_MS, observation.kind === 'unit' ? 0 : restMs('news'))),
+        delayMs(PUSH_MS, Math.max(PUSH_PACE_MS, observation.kind === 'unit' ? 0 : cooldownMs('change'))),
       ),
     /** Returns the newest undelivered facts of a unit, if there are any. */
     waiting: (node: NodeName, unit: UnitName): UnitFacts | undefined => {
-      for (const observation of waiting.toReversed()) {
+      for (const observation of pending.toReversed()) {
         const facts = factsIn(observation, node, unit);
         if (facts !== undefined) return facts;
       }
       return undefined;
     },
     /** Whether routine results should wait longer, because the last delivery was slow. */
-    isResting: (): boolean => clock.monotonic() < deliveredMs + restMs('routine'),
+    isResting: (): boolean => clock.monotonic() < deliveredMs + cooldownMs('routine'),
     /** Delivers what is waiting now. Returns false if there is nothing, or before the start. */
     flush: (): boolean => {
-      if (state !== 'running' || waiting.length === 0) return false;
+      if (state !== 'running' || pending.length === 0) return false;
       clearTimeout(timer);
       flush();
       return true;
@@ -107,7 +107,7 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
     stop: () => {
       state = 'stopped';
       clearTimeout(timer);
-      waiting = [];
+      pending = [];
     },
   };
 };

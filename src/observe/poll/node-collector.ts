@@ -33,7 +33,7 @@ import { COLLECTORS } from './collectors.ts';
 const SNAPSHOT_MAX_AGE_MS = 27_000;
 /** A ping on the bus that takes longer may never be answered. */
 const PONG_WAIT_MS = 500;
-const DETAILS_MS = 5000;
+const DETAILS_TIMEOUT_MS = 5000;
 
 /** The state of each node's collectors that survives a change of the configuration, e.g. by discovery. */
 export type CollectorMemories = WeakMap<
@@ -48,13 +48,32 @@ type NodeCollectorOptions = {
   /** The names of the opt-in collectors that are wanted. All other collectors are always included. */
   readonly also: readonly string[];
   readonly memories?: CollectorMemories;
-  /** Returns the newest judgement, if there is one. */
+  /** Returns the newest evaluation, if there is one. */
   readonly cluster?: () => Cluster | undefined;
 };
 
 export type NodeCollector = ReturnType<typeof createNodeCollector>;
 
-const clean = (text: string): string => sanitiseLine(text, 160);
+const BLIND_SPOT_CHARS = 160;
+
+/** Sanitises what a collector could not read, and completes it with the `defaults` from the collector's definition. */
+const toBlindSpots = (
+  reports: readonly Blindness[],
+  defaults: Pick<BlindSpot, 'subject' | 'hides'>,
+): readonly BlindSpot[] =>
+  reports.map(({ why, remedy, subject = defaults.subject }) => ({
+    ...defaults,
+    subject: sanitiseLine(subject, BLIND_SPOT_CHARS),
+    why: sanitiseLine(why, BLIND_SPOT_CHARS),
+    remedy: sanitiseLine(remedy, BLIND_SPOT_CHARS),
+  }));
+
+/** Wraps the result of a collector that is named after a fact in an observation. Other results stay as they are. */
+const toCollected = (name: string, node: NodeName, result: unknown): Collected | undefined => {
+  const isFact = ANSWER_NAMES.some((fact) => fact === name);
+  // `defineCollector` has checked that the result has the type that belongs to the name.
+  return (result && isFact ? { kind: name, node, answer: result } : result) as Collected | undefined;
+};
 
 /** Creates the state of all collectors for one node. Nothing is sent until a method is called. */
 export const createNodeCollector = (
@@ -68,72 +87,79 @@ export const createNodeCollector = (
   const memory = memories?.get(link) ?? { states: new Map(), fileTallies: new Map(), blindSpots: new Map() };
   memories?.set(link, memory);
   const { states, fileTallies, blindSpots } = memory;
-  const shared = { ...context, fileTallies };
+  const sharedContext = { ...context, fileTallies };
   // User units are on another bus, whose signals are not received.
   const signalFeed = units.some(isUserUnit) ? undefined : context.signalFeed;
   let firstSnapshot: Promise<unknown> | undefined;
-  let last: NodeUnits | undefined;
-  /** When `last` was taken, monotonic ms; minus infinity if it must not be reused. */
+  let lastSnapshot: NodeUnits | undefined;
+  /** When `lastSnapshot` was taken, monotonic ms; minus infinity if it must not be reused. */
   let takenMs = Number.NEGATIVE_INFINITY;
   let changedFilesAtSnapshot = '';
 
   /** No signal reports an edited unit file, but the host collector does. */
   const changedFiles = (): string => `${cluster()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
-  const isLastCurrent = (): boolean =>
+  const isSnapshotCurrent = (): boolean =>
     hasNoSignalSince(signalFeed?.(), takenMs) &&
     clock.monotonic() - takenMs < SNAPSHOT_MAX_AGE_MS &&
     changedFiles() === changedFilesAtSnapshot;
   const withDetails = (snapshot: NodeUnits) => details.addTo(snapshot, unhealthyUnits(cluster(), node.name));
 
-  const take = async (options: ShellOptions): Promise<SnapshotResult> => {
-    const known = last?.units ?? [];
-    const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
+  const takeNewSnapshot = async (options: ShellOptions): Promise<SnapshotResult> => {
+    const previousUnits = lastSnapshot?.units ?? [];
+    const [startWallMs, startMonotonicMs] = [clock.now(), clock.monotonic()];
     takenMs = Number.NEGATIVE_INFINITY;
     changedFilesAtSnapshot = changedFiles();
     const result = await takeSnapshot(link, units, {
       ...options,
       clock,
-      triggers: triggerNames(known.filter(({ unit }) => !isUserUnit(unit))),
-      instances: instancesIn(known, units),
+      triggers: triggerNames(previousUnits.filter(({ unit }) => !isUserUnit(unit))),
+      instances: instancesIn(previousUnits, units),
     });
     if (!result.ok) return result;
     const snapshot = withUsage(result.snapshot);
-    last = snapshot;
-    takenMs = askedMs + snapshot.atMs - askedAtMs;
-    await details.read(shellOn(link, { signal: options.signal, timeoutMs: DETAILS_MS }), snapshot, []);
+    lastSnapshot = snapshot;
+    takenMs = startMonotonicMs + snapshot.atMs - startWallMs;
+    await details.read(
+      shellOn(link, { signal: options.signal, timeoutMs: DETAILS_TIMEOUT_MS }),
+      snapshot,
+      [],
+    );
     return { ok: true, snapshot: withDetails(snapshot) };
   };
 
-  const bind = ({ read, newState, ...collector }: Collector) => {
+  /** Gives a collector its state and its connection for this node. */
+  const bindCollector = ({ read, newState, ...collector }: Collector) => {
     const { name, sees, priority, limits } = collector;
     const state = states.get(name) ?? newState?.();
     if (collector.keepsState) states.set(name, state);
-    const ownLink = priority === undefined ? link : lowPriority(link, priority);
-    const isNodeAnswer = ANSWER_NAMES.some((fact) => fact === name);
+    const prioritisedConnection = priority === undefined ? link : lowPriority(link, priority);
+
     /** Runs the collector once. Resolves with undefined if it has no answer, or if the node is not connected. */
-    const ask = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
+    const collect = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
       // The first snapshot matters most, so no collector may come between its commands.
       if (link.state().state === 'up') await firstSnapshot;
       // Just after the configuration has changed, only the facts have a snapshot.
-      const snapshot = last ?? cluster()?.facts.units.get(node.name);
+      const snapshot = lastSnapshot ?? cluster()?.facts.units.get(node.name);
       const reports: (readonly Blindness[])[] = [];
-      const shell = shellOn(ownLink, { ...limits, signal }, sees && ((found) => reports.push(found)));
-      const watched = unitsThere(units, snapshot);
-      const run = { ...shared, ...request, shell, snapshot, units: watched, cluster: cluster() };
-      const answer =
-        link.state().state === 'up' || collector.runsDisconnected ? await read(run, state) : undefined;
-      if (answer === undefined && collector.isSignOfLife) takenMs = Number.NEGATIVE_INFINITY;
+      const shell = shellOn(
+        prioritisedConnection,
+        { ...limits, signal },
+        sees && ((report) => reports.push(report)),
+      );
+      const presentUnits = unitsThere(units, snapshot);
+      const run = { ...sharedContext, ...request, shell, snapshot, units: presentUnits, cluster: cluster() };
+      const canRun = link.state().state === 'up' || collector.runsDisconnected;
+      const result = canRun ? await read(run, state) : undefined;
+      if (result === undefined && collector.isSignOfLife) takenMs = Number.NEGATIVE_INFINITY;
       // A run that sends no command keeps the blind spots of the run before.
-      if (sees && reports.length > 0) {
-        const found = reports.flat().map(({ why, remedy, subject = sees.subject }) => {
-          return { ...sees, subject: clean(subject), why: clean(why), remedy: clean(remedy) };
-        });
-        blindSpots.set(name, found);
-      }
-      // `defineCollector` has checked that the answer has the type that belongs to the name.
-      return (answer && isNodeAnswer ? { kind: name, node: node.name, answer } : answer) as Collected;
+      if (sees && reports.length > 0) blindSpots.set(name, toBlindSpots(reports.flat(), sees));
+      return toCollected(name, node.name, result);
     };
-    return { ...collector, ask, maySlowDown: () => collector.maySlowDown?.(state, cluster()) === true };
+    return {
+      ...collector,
+      ask: collect,
+      maySlowDown: () => collector.maySlowDown?.(state, cluster()) === true,
+    };
   };
 
   return {
@@ -141,7 +167,7 @@ export const createNodeCollector = (
     signalFeed,
     /** The watched units, and patterns for those that only the node knows. */
     units,
-    collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bind),
+    collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bindCollector),
     /** Returns the blind spots that the collectors reported in their last runs. */
     blindSpots: (): readonly BlindSpot[] =>
       [...blindSpots.values()].every(({ length }) => length === 0)
@@ -149,7 +175,7 @@ export const createNodeCollector = (
         : COLLECTORS.flatMap(({ name }) => blindSpots.get(name) ?? []),
     /** Waits for the login and takes a snapshot, with the details of units that have failed. */
     snapshot: (options: ShellOptions): Promise<SnapshotResult> => {
-      const result = take(options);
+      const result = takeNewSnapshot(options);
       firstSnapshot ??= result.catch(() => {});
       return result;
     },
@@ -159,21 +185,26 @@ export const createNodeCollector = (
      */
     confirm: async (signal: AbortSignal): Promise<SnapshotResult | undefined> => {
       const [atMs, ageMs] = [clock.now(), clock.monotonic() - takenMs];
-      const ping = isLastCurrent() ? signalFeed?.()?.confirm() : undefined;
+      const ping = isSnapshotCurrent() ? signalFeed?.()?.confirm() : undefined;
       const pong = ping && (await waitAtMost(ping, PONG_WAIT_MS, signal, clock));
-      if (pong?.kind !== 'value' || !pong.value || !isLastCurrent() || last === undefined) return undefined;
-      const monotonicMs = last.monotonicMs && Math.round(last.monotonicMs + ageMs);
-      return { ok: true, snapshot: withDetails({ ...last, atMs, monotonicMs }) };
+      const isSubscribed = pong?.kind === 'value' && pong.value;
+      if (!isSubscribed || !isSnapshotCurrent() || lastSnapshot === undefined) return undefined;
+      const monotonicMs = lastSnapshot.monotonicMs && Math.round(lastSnapshot.monotonicMs + ageMs);
+      return { ok: true, snapshot: withDetails({ ...lastSnapshot, atMs, monotonicMs }) };
     },
     /**
-     * Reads the memory usage of the units that are judged unhealthy, which later snapshots then include. Resolves with
+     * Reads the memory usage of the units that are unhealthy, which later snapshots then include. Resolves with
      * the last snapshot plus this usage; with undefined if all units are healthy.
      */
     askMemory: async (signal: AbortSignal): Promise<NodeUnits | undefined> => {
-      const unhealthy = unhealthyUnits(cluster(), node.name);
-      if (last === undefined || unhealthy.length === 0) return undefined;
-      await details.read(shellOn(link, { signal, timeoutMs: DETAILS_MS }), last, unhealthy);
-      return withDetails(last);
+      const unhealthyNames = unhealthyUnits(cluster(), node.name);
+      if (lastSnapshot === undefined || unhealthyNames.length === 0) return undefined;
+      await details.read(
+        shellOn(link, { signal, timeoutMs: DETAILS_TIMEOUT_MS }),
+        lastSnapshot,
+        unhealthyNames,
+      );
+      return withDetails(lastSnapshot);
     },
   };
 };
@@ -181,7 +212,7 @@ export const createNodeCollector = (
 /** Creates a `NodeCollector` for each node of the configuration that has a link. */
 export const nodeCollectors = (
   config: { topology: Topology; inventory: Inventory; ssh: { sudo: boolean } },
-  linkTo: ((node: NodeName) => Link | undefined) | undefined,
+  connectionTo: ((node: NodeName) => Link | undefined) | undefined,
   options: NodeCollectorOptions &
     Pick<CollectorContext, 'clock' | 'isOnce' | 'ownActions'> & {
       readonly signalFeed?: (node: NodeName) => SignalFeed | undefined;
@@ -191,11 +222,13 @@ export const nodeCollectors = (
   const { topology, inventory, ssh } = config;
   const addresses = new Set(inventory.nodes.map(({ address }) => address));
   const { clock, isOnce, ownActions } = options;
-  const shared = { topology, sudo: ssh.sudo, clock, isOnce, ownActions, addresses };
+  const sharedContext = { topology, sudo: ssh.sudo, clock, isOnce, ownActions, addresses };
   return inventory.nodes.flatMap((node) => {
-    const link = linkTo?.(node.name);
+    const connection = connectionTo?.(node.name);
     const signalFeed = () => options.signalFeed?.(node.name);
     const takeLogs = () => options.takeLogs?.(node.name) ?? [];
-    return link ? createNodeCollector({ ...shared, node, link, signalFeed, takeLogs }, options) : [];
+    return connection
+      ? createNodeCollector({ ...sharedContext, node, link: connection, signalFeed, takeLogs }, options)
+      : [];
   });
 };

@@ -57,13 +57,13 @@ export const delayAfter = (
   intervalMs: number,
   failuresInRow: number,
   random: number,
-  patience = 2,
+  failuresBeforeBackoff = 2,
 ): number => {
-  const doublings = Math.max(0, failuresInRow - patience);
+  const doublings = Math.max(0, failuresInRow - failuresBeforeBackoff);
   // The jitter is added on top, so the cap is lowered to stay within BACKOFF_CAP_MS while capped tasks remain spread
   // out.
-  const backedOff = Math.min(intervalMs * 2 ** doublings, BACKOFF_CAP_MS / (1 + JITTER));
-  return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
+  const backoffMs = Math.min(intervalMs * 2 ** doublings, BACKOFF_CAP_MS / (1 + JITTER));
+  return Math.max(intervalMs, backoffMs) * (1 - JITTER + 2 * JITTER * random);
 };
 
 /** More checks than this in one tick would delay each other's answers, and distort their latency. */
@@ -91,20 +91,20 @@ export const createPoller = (options: PollerOptions) => {
   const { clock, random, stretch = () => 1, tickMs } = options;
   const entries = new Map<string, Entry>();
   const running = new Map<Entry, Promise<void>>();
-  const closing = new AbortController();
-  setMaxListeners(0, closing.signal);
+  const abortController = new AbortController();
+  setMaxListeners(0, abortController.signal);
   let state: 'new' | 'started' | 'stopped' = 'new';
   const neverRun = new Set<Entry>();
   /** The tasks that are due, and wait for their slice. */
   const queued = new Set<Entry>();
   let cancelSlice: CancelTimer | undefined;
   let cancelFirstRuns: CancelTimer | undefined;
-  let stopping: Promise<void> | undefined;
+  let stopPromise: Promise<void> | undefined;
 
   /** One timer serves all tasks. */
   let timer: { readonly dueMs: number; readonly cancel: CancelTimer } | undefined;
 
-  const arm = (entry: Entry): void => {
+  const armTimer = (entry: Entry): void => {
     const { dueMs } = entry;
     if (state !== 'started' || running.has(entry) || dueMs >= (timer?.dueMs ?? Infinity)) return;
     timer?.cancel();
@@ -123,28 +123,33 @@ export const createPoller = (options: PollerOptions) => {
       options.tasks.reduce((sum, { intervalMs }) => sum + (tickMs ?? 0) / intervalMs, 0),
     );
 
-  /** A timer may fire a fraction of a millisecond before `armedMs`. */
+  /** Starts the tasks that are due, and sets the timer again. A timer may fire a fraction of a ms before `armedMs`. */
   const launchDue = (armedMs: number): void => {
     timer = undefined;
     const nowMs = Math.max(armedMs, clock.monotonic());
-    let next: Entry | undefined;
+    let nextEntry: Entry | undefined;
     let startsLeft = maxStartsPerTick;
+    const postponeIfOverLimit = (entry: Entry): void => {
+      const isRequested = entry.waiters.length > 0;
+      if (entry.dueMs > nowMs || isRequested) return;
+      startsLeft -= 1;
+      if (startsLeft < 0) entry.dueMs = nowMs + (tickMs ?? 0);
+    };
     for (const entry of entries.values()) {
-      const isNeitherDueNorNext = entry.dueMs > nowMs && entry.dueMs >= (next?.dueMs ?? Infinity);
+      const isNeitherDueNorNext = entry.dueMs > nowMs && entry.dueMs >= (nextEntry?.dueMs ?? Infinity);
       if (isNeitherDueNorNext || running.has(entry)) continue;
-      if (entry.dueMs <= nowMs && entry.waiters.length === 0 && --startsLeft < 0)
-        entry.dueMs = nowMs + (tickMs ?? 0);
+      postponeIfOverLimit(entry);
       if (entry.dueMs <= nowMs) enqueue(entry);
-      else if (entry.dueMs < (next?.dueMs ?? Infinity)) next = entry;
+      else if (entry.dueMs < (nextEntry?.dueMs ?? Infinity)) nextEntry = entry;
     }
-    if (next) arm(next);
+    if (nextEntry) armTimer(nextEntry);
     launchSlice();
   };
 
   /** A task that has failed or was requested does not wait behind the routine ones. */
   const enqueue = (entry: Entry): void => {
     entry.dueMs = Infinity;
-    if (entry.waiters.length + entry.failuresInRow > 0) launch(entry);
+    if (entry.waiters.length > 0 || entry.failuresInRow > 0) launch(entry);
     else queued.add(entry);
   };
 
@@ -160,8 +165,8 @@ export const createPoller = (options: PollerOptions) => {
     if (neverRun.size === 0) return;
     const sinceMs = clock.monotonic();
     cancelFirstRuns = clock.after(SPACING_MS, () => {
-      const overdue = Math.ceil((clock.monotonic() - sinceMs) / SLOWEST_SPACING_MS);
-      launchFirstRuns(Math.min(TASKS_PER_SLICE, overdue));
+      const overdueCount = Math.ceil((clock.monotonic() - sinceMs) / SLOWEST_SPACING_MS);
+      launchFirstRuns(Math.min(TASKS_PER_SLICE, overdueCount));
     });
   };
 
@@ -169,21 +174,21 @@ export const createPoller = (options: PollerOptions) => {
     neverRun.delete(entry);
     queued.delete(entry);
     entry.dueMs = Infinity;
-    running.set(entry, runTask(entry, closing.signal));
+    running.set(entry, runTask(entry, abortController.signal));
   };
 
   /** A run joins the nearest tick, unless it has to confirm a failure soon. */
-  const nextRunMs = ({ intervalMs, failuresInRow, task }: Entry, begunMs: number): number => {
+  const nextRunMs = ({ intervalMs, failuresInRow, task }: Entry, startedMs: number): number => {
     if (failuresInRow === 0 && tickMs !== undefined && intervalMs >= tickMs)
-      return Math.round((begunMs + intervalMs) / tickMs) * tickMs;
+      return Math.round((startedMs + intervalMs) / tickMs) * tickMs;
     const delayMs = delayAfter(intervalMs, failuresInRow, random(), task.patience);
     const isAligned = tickMs !== undefined && JITTER * delayMs >= tickMs;
-    return isAligned ? Math.floor((begunMs + delayMs) / tickMs) * tickMs : begunMs + delayMs;
+    return isAligned ? Math.floor((startedMs + delayMs) / tickMs) * tickMs : startedMs + delayMs;
   };
 
   const runTask = async (entry: Entry, signal: AbortSignal): Promise<void> => {
-    const served = entry.waiters.length;
-    const begunMs = clock.monotonic();
+    const waiterCount = entry.waiters.length;
+    const startedMs = clock.monotonic();
     let ok = false;
     try {
       // Yields first, so that launch() has recorded the run before a task that never yields can end.
@@ -193,14 +198,14 @@ export const createPoller = (options: PollerOptions) => {
       // A task reports its own errors; for the schedule it is one more failure.
     }
     running.delete(entry);
-    entry.polledMs = ok ? begunMs : undefined;
+    entry.polledMs = ok ? startedMs : undefined;
     const baseMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     entry.intervalMs = ok ? baseMs * stretch() : baseMs;
     entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
-    entry.dueMs = Math.min(entry.dueMs, nextRunMs(entry, begunMs));
-    arm(entry);
-    for (const resolve of entry.waiters.splice(0, served)) resolve();
+    entry.dueMs = Math.min(entry.dueMs, nextRunMs(entry, startedMs));
+    armTimer(entry);
+    for (const resolve of entry.waiters.splice(0, waiterCount)) resolve();
   };
 
   const stop = async (): Promise<void> => {
@@ -210,7 +215,7 @@ export const createPoller = (options: PollerOptions) => {
     timer?.cancel();
     for (const { waiters } of entries.values()) for (const resolve of waiters.splice(0)) resolve();
     const inFlight = [...running.values()];
-    closing.abort();
+    abortController.abort();
     const grace = Promise.withResolvers<void>();
     const cancelGrace = clock.after(STOP_GRACE_MS, grace.resolve);
     await Promise.race([Promise.all(inFlight), grace.promise]);
@@ -230,18 +235,18 @@ export const createPoller = (options: PollerOptions) => {
     },
     /** Aborts running tasks for good. Resolves when they have ended, at the latest after `STOP_GRACE_MS`. */
     stop: () => {
-      stopping ??= stop();
-      return stopping;
+      stopPromise ??= stop();
+      return stopPromise;
     },
     /** Returns the largest delay among tasks whose last run succeeded, ms; normally 0. */
     behindMs: (): number => {
       if (state !== 'started') return 0;
       const nowMs = clock.monotonic();
-      let behindMs = 0;
+      let lagMs = 0;
       for (const { polledMs = nowMs, intervalMs } of entries.values()) {
-        behindMs = Math.max(behindMs, nowMs - polledMs - INTERVALS_IN_TIME * intervalMs);
+        lagMs = Math.max(lagMs, nowMs - polledMs - INTERVALS_IN_TIME * intervalMs);
       }
-      return behindMs;
+      return lagMs;
     },
     /**
      * Runs these tasks now, or once more if they are running. Resolves when each has ended a run that began after this
@@ -256,7 +261,7 @@ export const createPoller = (options: PollerOptions) => {
           entry.dueMs = Math.min(entry.dueMs, nowMs + position * SPACING_MS);
           // The earlier failures say nothing about what has changed since.
           entry.failuresInRow = 0;
-          arm(entry);
+          armTimer(entry);
           return new Promise<void>((resolve) => entry.waiters.push(resolve));
         });
       await Promise.all(runs);

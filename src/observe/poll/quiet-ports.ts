@@ -23,11 +23,11 @@ export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening'
 type Sockets = readonly SocketRow[];
 
 /** The addresses on which a port listens, as one string. A socket with a full accept queue is left out. */
-const localsOf = (sockets: Sockets, port: number): string => {
-  const accepting = sockets.filter(
+const listenAddressesOf = (sockets: Sockets, port: number): string => {
+  const acceptingSockets = sockets.filter(
     ({ local, receiveQueue, sendQueue }) => local.port === port && receiveQueue <= sendQueue,
   );
-  return [...new Set(accepting.map(({ local }) => local.host))].toSorted().join(' ');
+  return [...new Set(acceptingSockets.map(({ local }) => local.host))].toSorted().join(' ');
 };
 
 /** A node that does not list its ports is asked again after this time. */
@@ -50,29 +50,30 @@ export type QuietOptions = {
 };
 
 /** The last successful connection of a check, and the addresses on which the node listened at the time. */
-type Accepted = {
+type LastConnection = {
   readonly result: ProbeResult & { readonly ok: true };
   readonly atMs: number;
-  readonly locals: Promise<string>;
+  readonly listenAddresses: Promise<string>;
 };
 
 /** Wraps `probe` so that it connects only when the node's list is not enough. Only a real connection can fail. */
 export const withQuietPorts = ({ probe, link, intervalMs, clock, isCalm }: QuietOptions): Prober['probe'] => {
-  const accepted = new Map<CheckId, Accepted>();
+  const lastConnections = new Map<CheckId, LastConnection>();
   const periodOf = createPeriods(isCalm);
   /** The newest request to each node, which serves all its checks until `untilMs`. */
-  const requests = new Map<NodeName, { untilMs: number; readonly answer: Promise<Sockets> }>();
+  const requests = new Map<NodeName, { untilMs: number; readonly sockets: Promise<Sockets> }>();
 
   /** Resolves with no sockets if the node does not list them. Never rejects. */
   const listenersOf = async (node: NodeName, signal: AbortSignal): Promise<Sockets> => {
-    const nodeLink = link(node);
-    if (nodeLink?.state().state !== 'up') return [];
+    const connection = link(node);
+    if (connection?.state().state !== 'up') return [];
     const nowMs = clock.monotonic();
-    const known = requests.get(node);
-    const calmMs = isCalm?.(node) ? CALM_INTERVAL_MS - intervalMs : 0;
-    if (known !== undefined && nowMs < known.untilMs + calmMs) return known.answer;
+    const lastRequest = requests.get(node);
+    const extraWhileStableMs = isCalm?.(node) ? CALM_INTERVAL_MS - intervalMs : 0;
+    if (lastRequest !== undefined && nowMs < lastRequest.untilMs + extraWhileStableMs)
+      return lastRequest.sockets;
     const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
-    const answer = shellOn(nodeLink, options)
+    const sockets = shellOn(connection, options)
       .parts(LISTENERS_PARTS)
       .then(({ parts, ran }) => {
         // Without a table, the node has no `ss`, or may not run it.
@@ -80,31 +81,38 @@ export const withQuietPorts = ({ probe, link, intervalMs, clock, isCalm }: Quiet
         request.untilMs = nowMs + (hasNoList ? NO_LIST_RETRY_MS : intervalMs / 2);
         return hasNoList ? [] : parseSocketTable(parts.begin);
       });
-    const request = { untilMs: Number.POSITIVE_INFINITY, answer };
+    const request = { untilMs: Number.POSITIVE_INFINITY, sockets };
     requests.set(node, request);
-    return answer;
+    return sockets;
   };
 
   return async (target, signal) => {
     if (!mayUseList(target)) return probe(target, signal);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     const atMs = clock.now();
-    const last = accepted.get(target.id);
-    const isDue = last !== undefined && clock.monotonic() - last.atMs >= periodOf(target);
+    const lastConnection = lastConnections.get(target.id);
+    const mustConnect =
+      lastConnection !== undefined && clock.monotonic() - lastConnection.atMs >= periodOf(target);
     // A poll that connects anyway needs no list: if the addresses have changed, the next one connects again.
-    const locals = isDue
-      ? last.locals
-      : listenersOf(target.node, signal).then((all) => localsOf(all, target.port));
-    if (last !== undefined && !isDue) {
+    const listenAddresses = mustConnect
+      ? lastConnection.listenAddresses
+      : listenersOf(target.node, signal).then((sockets) => listenAddressesOf(sockets, target.port));
+    if (lastConnection !== undefined && !mustConnect) {
       // A slow answer may come from a slow network, which only a connection can measure.
-      const listed = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal, clock);
-      const [now, then] = listed.kind === 'value' ? listed.value : [];
-      if (now && now === then) return { ...last.result, atMs, answer: { kind: 'tcp', isListed: true } };
+      const listing = await waitAtMost(
+        Promise.all([listenAddresses, lastConnection.listenAddresses]),
+        slowMs,
+        signal,
+        clock,
+      );
+      const [currentAddresses, previousAddresses] = listing.kind === 'value' ? listing.value : [];
+      if (currentAddresses && currentAddresses === previousAddresses)
+        return { ...lastConnection.result, atMs, answer: { kind: 'tcp', isListed: true } };
     }
     const result = await probe(target, signal);
     if (result.ok && result.phases.totalMs <= slowMs)
-      accepted.set(target.id, { result, atMs: clock.monotonic(), locals });
-    else accepted.delete(target.id);
+      lastConnections.set(target.id, { result, atMs: clock.monotonic(), listenAddresses });
+    else lastConnections.delete(target.id);
     return result;
   };
 };

@@ -1,4 +1,7 @@
-/** A client for the HTTP API of Prometheus and compatible servers. Failures are returned as `Trouble`, not thrown. */
+/**
+ * A client for the HTTP API of Prometheus and compatible servers, through which a fleet of thousands of nodes is
+ * watched. Failures are returned with a remedy, and are not thrown.
+ */
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
@@ -26,7 +29,7 @@ const MAX_BYTES = 64 * 1024 ** 2;
 /** With more failing series than this, only their counts are queried. */
 const NAMES_MAX = 5000;
 /** Without these parameters, Thanos and VictoriaMetrics return partial results when one of their stores is down. */
-const COMPLETE = { partial_response: 'false', deny_partial_response: '1' };
+const NO_PARTIAL_RESULTS = { partial_response: 'false', deny_partial_response: '1' };
 /** The exact states of units are queried for at most this many nodes. */
 const STATES_MAX = 300;
 const LABEL_CHARS = 200;
@@ -37,7 +40,7 @@ export type Trouble = { readonly ok: false; readonly problem: string; readonly r
 
 export const trouble = (problem: string, remedy: string): Trouble => ({ ok: false, problem, remedy });
 
-type Asked = { readonly ok: true; readonly samples: readonly Sample[] } | Trouble;
+type QueryResult = { readonly ok: true; readonly samples: readonly Sample[] } | Trouble;
 
 export type Looked =
   | {
@@ -54,7 +57,7 @@ export type PrometheusClient = ReturnType<typeof createPrometheusClient>;
 
 const unzip = promisify(gunzip);
 
-const clean = (text: unknown): string => sanitiseLine(String(text), LABEL_CHARS);
+const sanitiseLabel = (text: unknown): string => sanitiseLine(String(text), LABEL_CHARS);
 
 /** Undefined for anything that is not an instant vector. */
 const samplesIn = (body: unknown): readonly Sample[] | undefined => {
@@ -62,7 +65,9 @@ const samplesIn = (body: unknown): readonly Sample[] | undefined => {
   if (data.resultType !== 'vector' || !Array.isArray(data.result)) return undefined;
   return data.result.flatMap((series): Sample[] => {
     if (!isJsonObject(series) || !isJsonObject(series.metric) || !Array.isArray(series.value)) return [];
-    const labels = Object.entries(series.metric).map(([name, value]) => [clean(name), clean(value)] as const);
+    const labels = Object.entries(series.metric).map(
+      ([name, value]) => [sanitiseLabel(name), sanitiseLabel(value)] as const,
+    );
     return [{ labels: Object.fromEntries(labels), value: Number(series.value[1]) }];
   });
 };
@@ -74,10 +79,10 @@ const REMEDIES: Readonly<Record<number, string>> = {
   422: 'Prometheus refuses queries of this size: load the rules of "plasmatop metrics --rules"',
 };
 
-const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
+const statusFailure = (status: number, body: unknown, mask: Mask): Trouble => {
   const error =
     isJsonObject(body) && typeof body.error === 'string'
-      ? `: ${clean(mask.text(body.error.slice(0, ERROR_CHARS)))}`
+      ? `: ${sanitiseLabel(mask.text(body.error.slice(0, ERROR_CHARS)))}`
       : '';
   const remedy = REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select';
   return trouble(`Prometheus answers ${status}${error}`, remedy);
@@ -86,12 +91,26 @@ const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
 const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
 const LISTS = QUERY_NAMES.filter((name) => !TOTALS.includes(name));
 
+/** Reads, decompresses and parses a response; undefined if it is not JSON. Throws if it is too large. */
+const readJsonBody = async (response: Awaited<ReturnType<typeof request>>): Promise<unknown> => {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of response.body) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > MAX_BYTES) throw new Error('the answer is too large');
+  }
+  const raw = Buffer.concat(chunks);
+  const isZipped = response.headers['content-encoding'] === 'gzip';
+  return parseJson(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
+};
+
 export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) => {
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
   const mask = createMask(headers);
 
   /** Runs one instant query in PromQL. */
-  const ask = async (query: string): Promise<Asked> => {
+  const runQuery = async (query: string): Promise<QueryResult> => {
     try {
       const response = await request(`${url}/api/v1/query`, {
         method: 'POST',
@@ -103,26 +122,17 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
           'accept-encoding': 'gzip',
           'content-type': 'application/x-www-form-urlencoded',
         },
-        body: new URLSearchParams({ query, ...COMPLETE }).toString(),
+        body: new URLSearchParams({ query, ...NO_PARTIAL_RESULTS }).toString(),
       });
-      const chunks: Uint8Array[] = [];
-      let bytes = 0;
-      for await (const chunk of response.body) {
-        chunks.push(chunk);
-        bytes += chunk.length;
-        if (bytes > MAX_BYTES) throw new Error('the answer is too large');
-      }
-      const raw = Buffer.concat(chunks);
-      const isZipped = response.headers['content-encoding'] === 'gzip';
-      const body = parseJson(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
-      if (response.statusCode !== 200) return refusal(response.statusCode, body, mask);
+      const body = await readJsonBody(response);
+      if (response.statusCode !== 200) return statusFailure(response.statusCode, body, mask);
       if (isJsonObject(body) && body.isPartial === true) {
         const problem = 'a part of the stores behind Prometheus does not answer';
         return trouble(problem, 'look into the log of VictoriaMetrics');
       }
       const samples = samplesIn(body);
       return samples === undefined
-        ? trouble(`${clean(url)} does not answer like Prometheus`, 'check prometheus.url')
+        ? trouble(`${sanitiseLabel(url)} does not answer like Prometheus`, 'check prometheus.url')
         : { ok: true, samples };
     } catch (error) {
       const remedy = 'check that it runs, and that prometheus.url and prometheus.ca are right';
@@ -130,60 +140,70 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
     }
   };
 
-  /** Like `ask`, but throws with the `Trouble` as `cause`, so that `look` stops at the first failed query. */
+  /** Runs a query, and throws its failure as the `cause` of an error, so that a poll stops at the first one. */
   const samplesOf = async (query: string): Promise<readonly Sample[]> => {
-    const asked = await ask(query);
-    if (!asked.ok) throw new Error(asked.problem, { cause: asked });
-    return asked.samples;
+    const result = await runQuery(query);
+    if (!result.ok) throw new Error(result.problem, { cause: result });
+    return result.samples;
   };
 
   /** Queries the series of the recording rules; undefined if there are none. */
-  const recorded = async (watched: Watched) => {
-    const totals = await samplesOf(recordedQuery(watched, TOTALS));
+  const queryRecordedSeries = async (fleet: Watched) => {
+    const totals = await samplesOf(recordedQuery(fleet, TOTALS));
     if (totals.length === 0) return undefined;
-    const { group } = watched.prometheus;
+    const { group } = fleet.prometheus;
     const labels = ['__name__', ...(group === undefined ? [] : [group]), 'name', 'service', 'port'];
-    const list = recordedQuery(watched, LISTS);
-    const [names] = await samplesOf(`count (${list})`);
-    const isCounted = (names?.value ?? 0) > NAMES_MAX;
-    const listed = await samplesOf(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
+    const listQuery = recordedQuery(fleet, LISTS);
+    const [seriesCount] = await samplesOf(`count (${listQuery})`);
+    const isCounted = (seriesCount?.value ?? 0) > NAMES_MAX;
+    const listSamples = await samplesOf(
+      isCounted ? `count by (${labels.join(', ')}) (${listQuery})` : listQuery,
+    );
     const queryOf = ({ labels }: Sample) => queryOfSeries(labels.__name__ ?? '') ?? 'none';
-    return { isCounted, found: Object.groupBy([...totals, ...listed], queryOf) };
+    return { isCounted, samplesByQuery: Object.groupBy([...totals, ...listSamples], queryOf) };
   };
 
-  const fromSeries = async (watched: Watched) => {
-    const found: Partial<Record<string, readonly Sample[]>> = {};
+  /** Queries the series of the exporters, which costs the server more than the recorded ones. */
+  const queryRawSeries = async (fleet: Watched) => {
+    const samplesByQuery: Partial<Record<string, readonly Sample[]>> = {};
     // One at a time: together they would only compete for the CPU of the server.
-    for (const [name, query] of Object.entries(queriesOf(watched))) found[name] = await samplesOf(query);
-    return { isCounted: false, found };
+    for (const [name, query] of Object.entries(queriesOf(fleet)))
+      samplesByQuery[name] = await samplesOf(query);
+    return { isCounted: false, samplesByQuery };
   };
 
-  const look = async (watched: Watched): Promise<Looked> => {
-    const { node } = watched.prometheus;
-    const fromRules = await recorded(watched);
-    const { isCounted, found: read } = fromRules ?? (await fromSeries(watched));
-    const lists = QUERY_NAMES.map((name) => [name, read[name] ?? []]);
-    const found = Object.fromEntries(lists) as Record<QueryName, readonly Sample[]>;
-    const inactive = found.inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
-    const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
-    const silent = found.silentNodeList.flatMap(({ labels }) => hostIn(labels[node] ?? '') || []);
-    const [age] = await samplesOf(ageQuery(watched, fromRules !== undefined));
+  const pollFleet = async (fleet: Watched): Promise<Looked> => {
+    const { node } = fleet.prometheus;
+    const fromRules = await queryRecordedSeries(fleet);
+    const { isCounted, samplesByQuery } = fromRules ?? (await queryRawSeries(fleet));
+    const lists = QUERY_NAMES.map((name) => [name, samplesByQuery[name] ?? []]);
+    const results = Object.fromEntries(lists) as Record<QueryName, readonly Sample[]>;
+    const nodesWithInactiveUnits = results.inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
+    const queriedNodes = new Set([...new Set(nodesWithInactiveUnits)].slice(0, STATES_MAX));
+    const silentHosts = results.silentNodeList.flatMap(({ labels }) => hostIn(labels[node] ?? '') || []);
+    const [age] = await samplesOf(ageQuery(fleet, fromRules !== undefined));
     // Nothing matches an empty list, so an answer without series costs almost nothing.
-    const states = await samplesOf(statesQuery(watched, [...asked]));
-    const answeringProbeList = await samplesOf(probesQuery(watched, silent.slice(0, STATES_MAX), 1));
+    const states = await samplesOf(statesQuery(fleet, [...queriedNodes]));
+    const respondingProbeList = await samplesOf(probesQuery(fleet, silentHosts.slice(0, STATES_MAX), 1));
     return {
       ok: true,
-      answers: { ...found, states, asked, answeringProbeList, isCounted },
+      answers: {
+        ...results,
+        states,
+        asked: queriedNodes,
+        answeringProbeList: respondingProbeList,
+        isCounted,
+      },
       ageMs: (age?.value ?? 0) * 1000,
       isRecorded: fromRules !== undefined,
     };
   };
 
   return {
-    ask,
-    /** Runs all queries that are needed to judge the fleet. */
-    look: (watched: Watched): Promise<Looked> =>
-      look(watched).catch(({ message, cause }) => cause ?? trouble(message, '')),
+    ask: runQuery,
+    /** Runs all queries that are needed to evaluate the fleet. */
+    look: (fleet: Watched): Promise<Looked> =>
+      pollFleet(fleet).catch(({ message, cause }) => cause ?? trouble(message, '')),
     close: () => agent.close(),
   };
 };

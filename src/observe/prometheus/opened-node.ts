@@ -1,6 +1,6 @@
 /** Uses Prometheus to find the services of a node, and the other nodes that must be watched together with it. */
 
-import { hostIn, probedService } from '../../diagnose/fleet/model.ts';
+import { hostIn, probedService, type Sample } from '../../diagnose/fleet/model.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
@@ -18,48 +18,68 @@ export type OpenedNodes =
     }
   | Trouble;
 
-/** Returns the node and the other members of its quorums, because a quorum can be judged only with all members. */
-export const openedNodes = async (
+/** Returns the services for which one of the samples reports a unit or a probe. */
+const reportedServices = (services: readonly Service[], samples: readonly Sample[]): readonly Service[] =>
+  services.filter((service) =>
+    samples.some(
+      ({ labels }) => hasUnit(service, labels.name ?? '') || probedService(services, labels) === service.name,
+    ),
+  );
+
+/** Removes the services in `leftOut`, and the nodes that run nothing else. Fails if `node` itself has none left. */
+const watchableNodes = (
   node: NodeName,
-  watched: Watched,
-  ask: PrometheusClient['ask'],
-): Promise<OpenedNodes> => {
-  const { topology, prometheus } = watched;
-  const nodes = new Map<NodeName, readonly Service[]>();
-  const leftOut = new Set<ServiceName>();
-  const asked = new Set<ServiceName>();
-  const waiting = [node];
-  for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-    if (nodes.has(name)) continue;
-    const [units, probes] = [await ask(unitsQuery(watched, name)), await ask(probesQuery(watched, [name]))];
-    if (!units.ok) return units;
-    if (!probes.ok) return probes;
-    const here = topology.services.filter((service) =>
-      [...units.samples, ...probes.samples].some(
-        ({ labels }) =>
-          hasUnit(service, labels.name ?? '') || probedService(topology.services, labels) === service.name,
-      ),
-    );
-    nodes.set(name, here);
-    for (const service of here) {
-      if (service.quorum === undefined || asked.has(service.name)) continue;
-      asked.add(service.name);
-      const members = await ask(membersQuery(watched, service));
-      if (!members.ok) return members;
-      if (members.samples.length === 0) leftOut.add(service.name);
-      waiting.push(...members.samples.flatMap(({ labels }) => hostIn(labels[prometheus.node] ?? '') || []));
-    }
-  }
+  nodes: ReadonlyMap<NodeName, readonly Service[]>,
+  leftOut: ReadonlySet<ServiceName>,
+): OpenedNodes => {
   if (nodes.get(node)?.length === 0) {
     const remedy = `check the name, or watch the node alone: plasmatop --nodes ${node}`;
     return trouble(`Prometheus knows no service on ${node}`, remedy);
   }
   const watchable = [...nodes]
-    .map(([name, all]) => [name, all.flatMap((one) => (leftOut.has(one.name) ? [] : one.name))] as const)
+    .map(
+      ([name, services]) =>
+        [name, services.flatMap((service) => (leftOut.has(service.name) ? [] : service.name))] as const,
+    )
     .filter(([, services]) => services.length > 0);
   if (!watchable.some(([name]) => name === node)) {
     const problem = `${node} runs only ${sentenceList([...leftOut])}, whose members are too many to watch`;
     return trouble(problem, 'give those that matter: plasmatop --nodes A,B,C');
   }
   return { ok: true, nodes: new Map(watchable), leftOut: [...leftOut] };
+};
+
+/** Returns the node and the other members of its quorums, because a quorum can be evaluated only with all members. */
+export const openedNodes = async (
+  node: NodeName,
+  fleet: Watched,
+  runQuery: PrometheusClient['ask'],
+): Promise<OpenedNodes> => {
+  const { topology, prometheus } = fleet;
+  const nodes = new Map<NodeName, readonly Service[]>();
+  const leftOut = new Set<ServiceName>();
+  const queriedServices = new Set<ServiceName>();
+  const queue = [node];
+  for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
+    if (nodes.has(name)) continue;
+    const [units, probes] = [
+      await runQuery(unitsQuery(fleet, name)),
+      await runQuery(probesQuery(fleet, [name])),
+    ];
+    if (!units.ok) return units;
+    if (!probes.ok) return probes;
+    const nodeServices = reportedServices(topology.services, [...units.samples, ...probes.samples]);
+    nodes.set(name, nodeServices);
+    const newQuorums = nodeServices.filter(
+      (service) => service.quorum !== undefined && !queriedServices.has(service.name),
+    );
+    for (const service of newQuorums) {
+      queriedServices.add(service.name);
+      const members = await runQuery(membersQuery(fleet, service));
+      if (!members.ok) return members;
+      if (members.samples.length === 0) leftOut.add(service.name);
+      queue.push(...members.samples.flatMap(({ labels }) => hostIn(labels[prometheus.node] ?? '') || []));
+    }
+  }
+  return watchableNodes(node, nodes, leftOut);
 };

@@ -1,4 +1,7 @@
-/** Builds the PromQL queries, and the recording rules for the same queries. Pure. */
+/**
+ * Builds the PromQL queries that find failing nodes, units and probes, and the recording rules for the same queries.
+ * The series come from node_exporter with its systemd collector, and from blackbox_exporter. Pure.
+ */
 import { stringify } from 'yaml';
 import type { QueryName } from '../../diagnose/fleet/model.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
@@ -32,7 +35,7 @@ export type Watched = {
 };
 
 /** The names of the recorded series, without `plasmatop:`. */
-const RECORDED: Readonly<Record<QueryName, string>> = {
+const RECORDED_SERIES: Readonly<Record<QueryName, string>> = {
   nodes: 'nodes',
   silentNodeList: 'silent_node',
   lostNodeList: 'lost_node',
@@ -45,13 +48,13 @@ const RECORDED: Readonly<Record<QueryName, string>> = {
   failedProbeList: 'failed_probe',
   silentProbeList: 'silent_probe',
 };
-export const QUERY_NAMES = Object.keys(RECORDED) as readonly QueryName[];
+export const QUERY_NAMES = Object.keys(RECORDED_SERIES) as readonly QueryName[];
 
 /** A node or unit whose series has disappeared is reported as lost for this long. */
-const MISSED = '1h';
+const LOST_WINDOW = '1h';
 /** Data are stale after this many scrape intervals without an update. */
 const SCRAPES_TO_STALE = 3;
-const RULES_EVERY = '30s';
+const RULES_INTERVAL = '30s';
 
 const escapePattern = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/gu, '\\$&');
 
@@ -60,9 +63,9 @@ const anyOf = (label: string, values: Iterable<string>): string =>
   `${label}=~${JSON.stringify([...values].map(escapePattern).join('|'))}`;
 
 const selector = (name: string, matchers: readonly string[]): string =>
-  `${name}{${matchers.filter((one) => one !== '').join(',')}}`;
+  `${name}{${matchers.filter((matcher) => matcher !== '').join(',')}}`;
 
-const unitMatcher = ({ topology }: Watched): string =>
+const mainUnitsMatcher = ({ topology }: Watched): string =>
   anyOf(
     'name',
     topology.services.map(({ unit }) => unit),
@@ -79,43 +82,46 @@ const withPort = (probes: string): string =>
     ['443', 'https://.*'],
     ['$1', '(?:[^/]*//)?[^/]*:([0-9]+)(?:[/?].*)?'],
   ].reduce(
-    (of, [port, address]) => `label_replace(${of}, "port", "${port}", "instance", "${address}")`,
+    (series, [port, address]) => `label_replace(${series}, "port", "${port}", "instance", "${address}")`,
     probes,
   );
 
 /** Keeps one series for each target and value of `labels`, because an HA pair of servers writes everything twice. */
-const once = ({ prometheus: { group, node } }: Watched, of: string, labels: readonly string[] = []): string =>
-  `max by (${[...new Set([group ?? node, node, 'instance', ...labels])].join(', ')}) (${of})`;
+const deduplicate = (
+  { prometheus: { group, node } }: Watched,
+  series: string,
+  labels: readonly string[] = [],
+): string => `max by (${[...new Set([group ?? node, node, 'instance', ...labels])].join(', ')}) (${series})`;
 
 /** Adds the label `host` from an address such as `https://node07:8080/health` in `label`. */
 const withHost = (series: string, label: string): string =>
   `label_replace(${series}, "host", "$1", "${label}", "(?:[a-z][a-z0-9+.-]*://)?(\\\\[[^]]+\\\\]|[^/:]+).*")`;
 
-const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string =>
+const nodesSelector = ({ prometheus: { job, select } }: Watched, matcher = ''): string =>
   selector('up', [`job=${JSON.stringify(job)}`, select, matcher]);
 
 /** Every query that can be recorded. */
-export const queriesOf = (watched: Watched): Readonly<Record<QueryName, string>> => {
-  const { select, job, node, group, scrapeMs } = watched.prometheus;
-  const nodes = nodesOf(watched);
-  const units = activeUnits(watched, [unitMatcher(watched)]);
+export const queriesOf = (fleet: Watched): Readonly<Record<QueryName, string>> => {
+  const { select, job, node, group, scrapeMs } = fleet.prometheus;
+  const nodes = nodesSelector(fleet);
+  const units = activeUnits(fleet, [mainUnitsMatcher(fleet)]);
   const probes = selector('probe_success', [select]);
-  const probers = `${selector('up', [`job!=${JSON.stringify(job)}`, select])} and on (job) last_over_time(${probes}[${MISSED}])`;
+  const probers = `${selector('up', [`job!=${JSON.stringify(job)}`, select])} and on (job) last_over_time(${probes}[${LOST_WINDOW}])`;
   // With an HA pair, a target is up if either server reaches it. A unit or probe fails if either saw it fail.
-  const eachNode = (of: string): string => once(watched, of);
-  const eachUnit = (of: string): string => once(watched, of, ['name']);
-  const eachProbe = (of: string): string => once(watched, withPort(of), ['service', 'port']);
-  const countBy = (labels: readonly string[], of: string): string =>
-    `count by (${[...(group === undefined ? [] : [group]), ...labels].join(', ')}) (${of})`;
+  const eachNode = (series: string): string => deduplicate(fleet, series);
+  const eachUnit = (series: string): string => deduplicate(fleet, series, ['name']);
+  const eachProbe = (series: string): string => deduplicate(fleet, withPort(series), ['service', 'port']);
+  const countBy = (labels: readonly string[], series: string): string =>
+    `count by (${[...(group === undefined ? [] : [group]), ...labels].join(', ')}) (${series})`;
   const staleAfter = (SCRAPES_TO_STALE * scrapeMs) / 1000;
   return {
     nodes: countBy([], eachNode(nodes)),
     silentNodeList: `${eachNode(nodes)} == 0`,
-    lostNodeList: eachNode(`last_over_time(${nodes}[${MISSED}]) unless on (${node}) ${nodes}`),
+    lostNodeList: eachNode(`last_over_time(${nodes}[${LOST_WINDOW}]) unless on (${node}) ${nodes}`),
     staleNodeList: `time() - ${eachNode(`timestamp(${nodes})`)} > ${staleAfter}`,
     units: countBy(['name'], eachUnit(units)),
     inactiveUnitList: eachUnit(`${units} == 0`),
-    lostUnitList: eachUnit(`last_over_time(${units}[${MISSED}]) unless on (${node}, name) ${units}`),
+    lostUnitList: eachUnit(`last_over_time(${units}[${LOST_WINDOW}]) unless on (${node}, name) ${units}`),
     staleUnitList: `time() - ${eachUnit(`timestamp(${units})`)} > ${staleAfter}`,
     // Two probes of one service on a node, such as of two addresses, count once.
     probes: countBy(
@@ -128,29 +134,29 @@ export const queriesOf = (watched: Watched): Readonly<Record<QueryName, string>>
 };
 
 /** Asks for the present state of the watched units of these nodes. */
-export const statesQuery = (watched: Watched, nodes: readonly string[]): string => {
-  const { node, select } = watched.prometheus;
-  return `${selector('node_systemd_unit_state', [unitMatcher(watched), anyOf(node, nodes), select])} == 1`;
+export const statesQuery = (fleet: Watched, nodes: readonly string[]): string => {
+  const { node, select } = fleet.prometheus;
+  return `${selector('node_systemd_unit_state', [mainUnitsMatcher(fleet), anyOf(node, nodes), select])} == 1`;
 };
 
 /** Asks for the scrape interval in seconds, estimated from the last ten minutes. */
-export const scrapeQuery = (watched: Watched): string => {
-  const nodes = nodesOf(watched);
+export const scrapeQuery = (fleet: Watched): string => {
+  const nodes = nodesSelector(fleet);
   return `max((time() - min_over_time(timestamp(${nodes})[10m:5s])) / count_over_time(${nodes}[10m]))`;
 };
 
 /** Asks how many nodes lack the label that should name them. */
-export const namelessQuery = (watched: Watched): string =>
-  `count(${nodesOf(watched, `${watched.prometheus.node}=""`)})`;
+export const namelessQuery = (fleet: Watched): string =>
+  `count(${nodesSelector(fleet, `${fleet.prometheus.node}=""`)})`;
 
 /** Asks for the probes whose address matches no node with an exporter. */
-export const strangersQuery = (watched: Watched): string => {
-  const { node, select } = watched.prometheus;
-  return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesOf(watched), node)}`;
+export const strangersQuery = (fleet: Watched): string => {
+  const { node, select } = fleet.prometheus;
+  return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesSelector(fleet), node)}`;
 };
 
 /** A matcher for all addresses on these hosts. */
-const onHosts = (label: string, hosts: readonly string[]): string =>
+const hostsMatcher = (label: string, hosts: readonly string[]): string =>
   `${label}=~${JSON.stringify(`(?:[a-z][a-z0-9+.-]*://)?\\[?(?:${hosts.map(escapePattern).join('|')})\\]?(?:[:/].*)?`)}`;
 
 /** Asks for the probes of these hosts; with `value`, only for those that have it. */
@@ -159,51 +165,51 @@ export const probesQuery = (
   hosts: readonly string[],
   value?: 1,
 ): string => {
-  const wanted = value === undefined ? '' : ` == ${value}`;
+  const valueFilter = value === undefined ? '' : ` == ${value}`;
   return [...new Set(['instance', node])]
-    .map((label) => withPort(selector('probe_success', [onHosts(label, hosts), select])) + wanted)
+    .map((label) => withPort(selector('probe_success', [hostsMatcher(label, hosts), select])) + valueFilter)
     .join(' or ');
 };
 
-const activeUnits = (watched: Watched, matchers: readonly string[]): string =>
-  selector('node_systemd_unit_state', ['state="active"', ...matchers, watched.prometheus.select]);
+const activeUnits = (fleet: Watched, matchers: readonly string[]): string =>
+  selector('node_systemd_unit_state', ['state="active"', ...matchers, fleet.prometheus.select]);
 
 /** Asks which of the topology's units a node reports. */
-export const unitsQuery = (watched: Watched, node: string): string =>
-  activeUnits(watched, [
-    unitsMatcher(watched.topology.services.flatMap(unitNames)),
-    onHosts(watched.prometheus.node, [node]),
+export const unitsQuery = (fleet: Watched, node: string): string =>
+  activeUnits(fleet, [
+    unitsMatcher(fleet.topology.services.flatMap(unitNames)),
+    hostsMatcher(fleet.prometheus.node, [node]),
   ]);
 
 /** A larger quorum group is too much work for one console to watch directly. */
 const MEMBERS_MAX = 7;
 
 /** Asks on which nodes a service runs; no answer if there are too many. */
-export const membersQuery = (watched: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
-  const units = once(watched, activeUnits(watched, [unitsMatcher(unitNames(service))]), ['name']);
+export const membersQuery = (fleet: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
+  const units = deduplicate(fleet, activeUnits(fleet, [unitsMatcher(unitNames(service))]), ['name']);
   return `${units} and on () (count(${units}) <= ${MEMBERS_MAX})`;
 };
 
 const PREFIX = 'plasmatop:';
 
 export const recordedQuery = ({ cluster }: Watched, names: readonly QueryName[]): string =>
-  `{__name__=~"${PREFIX}(${names.map((name) => RECORDED[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
+  `{__name__=~"${PREFIX}(${names.map((name) => RECORDED_SERIES[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
 
 /** Returns the query that a recorded series stands for; undefined for any other series. */
 export const queryOfSeries = (series: string): QueryName | undefined =>
-  QUERY_NAMES.find((name) => `${PREFIX}${RECORDED[name]}` === series);
+  QUERY_NAMES.find((name) => `${PREFIX}${RECORDED_SERIES[name]}` === series);
 
 /** Asks for the age of the newest data, in seconds. */
-export const ageQuery = (watched: Watched, isRecorded: boolean): string =>
-  `time() - max(timestamp(${isRecorded ? recordedQuery(watched, ['nodes']) : nodesOf(watched)}))`;
+export const ageQuery = (fleet: Watched, isRecorded: boolean): string =>
+  `time() - max(timestamp(${isRecorded ? recordedQuery(fleet, ['nodes']) : nodesSelector(fleet)}))`;
 
 /** The rules file for Prometheus, as YAML. */
-export const recordingRules = (watched: Watched): string => {
-  const rules = Object.entries(queriesOf(watched)).map(([name, expr]) => ({
-    record: `${PREFIX}${RECORDED[name as QueryName]}`,
+export const recordingRules = (fleet: Watched): string => {
+  const rules = Object.entries(queriesOf(fleet)).map(([name, expr]) => ({
+    record: `${PREFIX}${RECORDED_SERIES[name as QueryName]}`,
     expr,
-    labels: { fleet: watched.cluster },
+    labels: { fleet: fleet.cluster },
   }));
-  const group = { name: `plasmatop ${watched.cluster}`, interval: RULES_EVERY, rules };
+  const group = { name: `plasmatop ${fleet.cluster}`, interval: RULES_INTERVAL, rules };
   return stringify({ groups: [group] }, { lineWidth: 0 });
 };

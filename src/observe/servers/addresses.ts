@@ -1,4 +1,4 @@
-/** Interprets the addresses and the log destinations that all syntaxes have in common. Pure. */
+/** Parses the addresses and log destinations in the configurations of web servers and load balancers. Pure. */
 
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
@@ -9,12 +9,12 @@ import type { Site, Upstream } from './types.ts';
 export const cleanName = (text: string): string => sanitiseLine(text, 255);
 
 /** Parses `https://host:8443`, `*:80`, `[::]:443`, `8080` or `unix:/run/a.sock`. The host is empty if there is none. */
-export const parseAddress = (word: string) => {
-  const text = cleanName(word);
+export const parseAddress = (address: string) => {
+  const text = cleanName(address);
   if (text.startsWith('unix:')) return { host: '', path: text.slice('unix:'.length) };
-  const [, scheme, rest = ''] = /^(?:([a-z0-9]+):\/\/)?(.*)$/u.exec(text) ?? [];
-  const [ending = '', digits] = /(?:^|:)(\d{1,5}|\*)$/u.exec(rest) ?? [];
-  const host = rest.slice(0, rest.length - ending.length).replace(/^\[|\]$/gu, '');
+  const [, scheme, hostAndPort = ''] = /^(?:([a-z0-9]+):\/\/)?(.*)$/u.exec(text) ?? [];
+  const [portSuffix = '', digits] = /(?:^|:)(\d{1,5}|\*)$/u.exec(hostAndPort) ?? [];
+  const host = hostAndPort.slice(0, hostAndPort.length - portSuffix.length).replace(/^\[|\]$/gu, '');
   const port = Number(digits) >= 1 && Number(digits) <= 65_535 ? Number(digits) : undefined;
   return { scheme, host: host.toLowerCase(), port };
 };
@@ -31,13 +31,13 @@ export const boundTo = (host: string): Pick<Site, 'address'> => {
 export const isUsualTlsPort = (port: number): boolean => port % 1000 === 443;
 
 /** Empty if the address is unknown, because it comes from a variable. */
-export const upstreamsAt = (word: string): readonly Upstream[] => {
+export const upstreamsAt = (address: string): readonly Upstream[] => {
   const {
     scheme = '',
     host,
     path,
     port = /^(?:https|wss|grpcs)$/u.test(scheme) ? 443 : undefined,
-  } = parseAddress(word);
+  } = parseAddress(address);
   if (path !== undefined) return [{ path }];
   if (port === undefined) return host === '' ? [] : [{ host: withoutLocalhost(host) }];
   return [{ host: withoutLocalhost(host) || '127.0.0.1', port }];
@@ -52,16 +52,16 @@ export const elsewhere = (description: string): LogDestination => ({
 });
 
 /** The destination for the address of a syslog server. */
-export const syslogAt = (word: string): LogDestination => {
-  const { host, path } = parseAddress(word);
+export const syslogAt = (address: string): LogDestination => {
+  const { host, path } = parseAddress(address);
   if (path !== undefined) return JOURNAL;
   if (/^(?:localhost|127\.[\d.]+|::1)$/u.test(host)) return { kind: 'journal', isUdp: true };
   return elsewhere(host === '' ? 'a syslog server' : `the syslog server ${host}`);
 };
 
 /** The destination for an absolute path, which may name a device. */
-export const fileAt = (written: string): LogDestination => {
-  const path = posix.normalize(written).replace(/\*+/gu, '*');
+export const fileAt = (rawPath: string): LogDestination => {
+  const path = posix.normalize(rawPath).replace(/\*+/gu, '*');
   if (path === '/dev/null') return OFF;
   if (/^\/(?:dev\/std(?:out|err)|(?:dev|proc\/(?:self|1))\/fd\/[12])$/u.test(path)) return JOURNAL;
   return sanitiseLine(path, 1024) === path

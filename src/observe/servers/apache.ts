@@ -1,4 +1,7 @@
-/** Interprets the directives that `configuration-apache.awk` prints. Pure. */
+/**
+ * Derives the logs, sites and upstreams of Apache from its directives, as `configuration-apache.awk` prints them: with
+ * lower-case names, and with `pass` for each proxy target. Pure.
+ */
 
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
 import {
@@ -15,12 +18,12 @@ import {
 import { type Directive, distinct, flattened, has, lastValue, named } from './directives.ts';
 import type { Interpreted, Site } from './types.ts';
 
-const COMMON = '%h %l %u %t "%r" %>s %b';
+const COMMON_FORMAT = '%h %l %u %t "%r" %>s %b';
 
 type Block = readonly Directive[];
 
 /** Other escapes, such as `\t`, belong to the notation of the format. */
-const unescaped = (word: string): string => word.replace(/\\(["\\])/gu, '$1');
+const unescaped = (text: string): string => text.replace(/\\(["\\])/gu, '$1');
 
 const isOn = (block: Block, name: string): boolean => lastValue(block, name)?.toLowerCase() === 'on';
 
@@ -32,8 +35,8 @@ const pathDestination = (path: string): LogDestination => {
 /** `target` is a path, or `|PROGRAM FILE`. */
 const destinationOf = (target: string): LogDestination => {
   if (!target.startsWith('|')) return pathDestination(target);
-  const [program = '', ...words] = target.slice(1).split(' ');
-  const file = words.join(' ');
+  const [program = '', ...args] = target.slice(1).split(' ');
+  const file = args.join(' ');
   if (['logger', 'systemd-cat', 'cat'].includes(program)) return JOURNAL;
   if (program === 'remote-logger') return elsewhere('a syslog server');
   if (file === '') return elsewhere(program === '' ? 'a program' : `the program ${program}`);
@@ -55,9 +58,9 @@ const formatsIn = (block: Block): ReadonlyMap<string, string> =>
 type FormatLookup = (name: string) => string | undefined;
 
 const settingOf = ({ args }: Directive, formatNamed: FormatLookup, isBuffered: boolean): AccessLogSetting => {
-  const [target = '', written, condition] = args;
+  const [target = '', formatArgument, condition] = args;
   // `LogFormat NICKNAME` makes that format the one of TransferLog.
-  const text = written ?? formatNamed('') ?? COMMON;
+  const text = formatArgument ?? formatNamed('') ?? COMMON_FORMAT;
   const format = formatNamed(text.toLowerCase()) ?? (text.includes('%') ? unescaped(text) : undefined);
   return {
     destination: destinationOf(target),
@@ -68,31 +71,35 @@ const settingOf = ({ args }: Directive, formatNamed: FormatLookup, isBuffered: b
 };
 
 const namesOf = (block: Block): readonly string[] => {
-  const words = [
+  const addresses = [
     lastValue(block, 'servername') ?? '',
     ...named(block, 'serveralias').flatMap(({ args }) => args),
   ];
-  return [...new Set(words.map((word) => parseAddress(word).host).filter(Boolean))];
+  return [...new Set(addresses.map((address) => parseAddress(address).host).filter(Boolean))];
 };
 
 /** A virtual host, or the main server with the ports that no virtual host takes. */
 type Host = { readonly block: Block; readonly addresses: readonly { host: string; port: number }[] };
 
 const hostsOf = (main: Block): readonly Host[] => {
-  const listens = named(main, 'listen').flatMap(({ args: [word = ''] }) => {
-    const { host, port } = parseAddress(word);
+  const listens = named(main, 'listen').flatMap(({ args: [address = ''] }) => {
+    const { host, port } = parseAddress(address);
     return port === undefined ? [] : { host, port };
   });
   const ports = [...new Set(listens.map(({ port }) => port))];
-  const virtual = named(main, 'virtualhost').map(({ args, children }) => ({
+  const virtualHosts = named(main, 'virtualhost').map(({ args, children }) => ({
     block: children,
     addresses: args
       .map(parseAddress)
-      .flatMap(({ host, port }) => (port === undefined ? ports : [port]).map((one) => ({ host, port: one }))),
+      .flatMap(({ host, port }) =>
+        (port === undefined ? ports : [port]).map((listenPort) => ({ host, port: listenPort })),
+      ),
   }));
-  const taken = new Set(virtual.flatMap(({ addresses }) => addresses.map(({ port }) => port)));
-  const free = listens.filter(({ port }) => !taken.has(port));
-  return free.length > 0 ? [...virtual, { block: main, addresses: free }] : virtual;
+  const virtualPorts = new Set(virtualHosts.flatMap(({ addresses }) => addresses.map(({ port }) => port)));
+  const mainAddresses = listens.filter(({ port }) => !virtualPorts.has(port));
+  return mainAddresses.length > 0
+    ? [...virtualHosts, { block: main, addresses: mainAddresses }]
+    : virtualHosts;
 };
 
 /** A virtual host uses the logs of the main server only if it has none of its own. `GlobalLog` always applies. */
@@ -104,11 +111,11 @@ const accessLogsOf = (main: Block, hosts: readonly Host[]): readonly AccessLogSe
     const formatNamed = (name: string) => formats.get(name) ?? mainFormats.get(name);
     return named(block, ...names).map((log) => settingOf(log, formatNamed, isBuffered));
   };
-  const inherited = settingsIn(main, 'customlog', 'transferlog');
-  const global = settingsIn(main, 'globallog');
+  const mainLogs = settingsIn(main, 'customlog', 'transferlog');
+  const globalLogs = settingsIn(main, 'globallog');
   return hosts.flatMap(({ block }) => {
-    const own = settingsIn(block, 'customlog', 'transferlog');
-    const logs = [...(own.length > 0 ? own : inherited), ...global].filter(
+    const hostLogs = settingsIn(block, 'customlog', 'transferlog');
+    const logs = [...(hostLogs.length > 0 ? hostLogs : mainLogs), ...globalLogs].filter(
       ({ destination }) => destination.kind !== 'off',
     );
     const isOff = logs.length === 0 && !has(block, 'redirect');
@@ -124,28 +131,35 @@ const sitesOf = (main: Block, hosts: readonly Host[]): readonly Site[] => {
         .filter(({ block }) => names.some((name) => isOn(block, name)))
         .flatMap(({ addresses }) => addresses.map(({ port }) => port)),
     );
-  const [tls, proxied] = [portsWith('sslengine', 'gnutlsenable'), portsWith('remoteipproxyprotocol')];
+  const [tlsPorts, proxyProtocolPorts] = [
+    portsWith('sslengine', 'gnutlsenable'),
+    portsWith('remoteipproxyprotocol'),
+  ];
   if (isOn(main, 'remoteipproxyprotocol')) return [];
   return hosts.flatMap(({ block, addresses }) => {
     const names = namesOf(block);
     return addresses
-      .filter(({ port }) => !proxied.has(port))
+      .filter(({ port }) => !proxyProtocolPorts.has(port))
       .map(({ host, port }) => ({
         names,
         port,
-        isTls: tls.has(port) || isUsualTlsPort(port),
+        isTls: tlsPorts.has(port) || isUsualTlsPort(port),
         ...boundTo(host),
       }));
   });
 };
 
 export const interpretApache = (main: Block): Interpreted => {
-  const [all, hosts] = [flattened(main), hostsOf(main)];
-  const destinations = named(all, 'pass').map(({ args: [word = ''] }) => word);
+  const [allDirectives, hosts] = [flattened(main), hostsOf(main)];
+  const destinations = named(allDirectives, 'pass').map(({ args: [address = ''] }) => address);
   return {
     accessLogs: distinct(accessLogsOf(main, hosts)),
-    errorLogs: pathsOf(named(all, 'errorlog').map(({ args: [target = ''] }) => destinationOf(target))),
+    errorLogs: pathsOf(
+      named(allDirectives, 'errorlog').map(({ args: [target = ''] }) => destinationOf(target)),
+    ),
     sites: distinct(sitesOf(main, hosts)),
-    upstreams: distinct(destinations.filter((word) => !word.startsWith('balancer:')).flatMap(upstreamsAt)),
+    upstreams: distinct(
+      destinations.filter((address) => !address.startsWith('balancer:')).flatMap(upstreamsAt),
+    ),
   };
 };

@@ -1,19 +1,21 @@
-/** Interprets the directives that `configuration-caddy.awk` prints. Pure. */
+/** Derives the sites and upstreams of Caddy from the directives that `configuration-caddy.awk` prints. Pure. */
 
 import { parseAddress, upstreamsAt } from './addresses.ts';
 import { type Directive, distinct, named } from './directives.ts';
 import type { Interpreted, Site } from './types.ts';
 
 /** Caddy serves a name over TLS, unless its address says `http://` or the port 80. */
-const sitesOf = (words: readonly string[]): readonly Site[] => {
-  const addresses = words.map(parseAddress).map(({ scheme, host, port = scheme === 'http' ? 80 : 443 }) => {
-    const isTls = scheme === 'https' || port === 443 || (scheme !== 'http' && port !== 80 && host !== '');
-    return { host, port, isTls };
-  });
-  return [...Map.groupBy(addresses, ({ port }) => port)].map(([port, same]) => ({
-    names: [...new Set(same.map(({ host }) => host).filter(Boolean))],
+const sitesOf = (siteAddresses: readonly string[]): readonly Site[] => {
+  const addresses = siteAddresses
+    .map(parseAddress)
+    .map(({ scheme, host, port = scheme === 'http' ? 80 : 443 }) => {
+      const isTls = scheme === 'https' || port === 443 || (scheme !== 'http' && port !== 80 && host !== '');
+      return { host, port, isTls };
+    });
+  return [...Map.groupBy(addresses, ({ port }) => port)].map(([port, group]) => ({
+    names: [...new Set(group.map(({ host }) => host).filter(Boolean))],
     port,
-    isTls: same.some(({ isTls }) => isTls),
+    isTls: group.some(({ isTls }) => isTls),
   }));
 };
 
@@ -28,6 +30,8 @@ export const interpretCaddy = (directives: readonly Directive[]): Interpreted =>
     accessLogs: [],
     errorLogs: [],
     sites: distinct(blocks.flatMap(sitesOf)),
-    upstreams: distinct(named(directives, 'pass').flatMap(({ args: [word = ''] }) => upstreamsAt(word))),
+    upstreams: distinct(
+      named(directives, 'pass').flatMap(({ args: [address = ''] }) => upstreamsAt(address)),
+    ),
   };
 };

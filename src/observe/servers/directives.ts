@@ -1,4 +1,7 @@
-/** Parses the records that `configuration.awk` prints into a tree of directives. Pure. */
+/**
+ * Parses a web server's configuration, as `configuration.awk` prints it, into a tree of directives. Each line has a
+ * name and arguments, separated by tabs. The name `{` opens a block, `}` closes it, and `!` reports a problem. Pure.
+ */
 
 import type { ConfigurationProblem } from '../../model/server-configuration.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -54,19 +57,19 @@ const decode = (field: string): string => field.replace(/%(?:25|09|0A|0D)/gu, de
 export const parseDirectives = (lines: Lines) => {
   const directives: Directive[] = [];
   const problems: ConfigurationProblem[] = [];
-  const open = [directives];
+  const openBlocks = [directives];
   for (const line of lines) {
     const [name = '', ...args] = line.split('\t').map(decode);
-    const [first = '', ...rest] = args;
-    const siblings = open.at(-1) ?? directives;
-    if (name === '!' && isProblemKind(first)) problems.push(problemOf(first, rest[0] ?? ''));
-    else if (name === '}') open.pop();
+    const [firstArg = '', ...otherArgs] = args;
+    const siblings = openBlocks.at(-1) ?? directives;
+    if (name === '!' && isProblemKind(firstArg)) problems.push(problemOf(firstArg, otherArgs[0] ?? ''));
+    else if (name === '}') openBlocks.pop();
     else if (name !== '{') siblings.push({ name, args, children: [] });
-    else if (open.length >= DEPTH_MAX) open.push(siblings);
+    else if (openBlocks.length >= DEPTH_MAX) openBlocks.push(siblings);
     else {
       const children: Directive[] = [];
-      siblings.push({ name: first, args: rest, children });
-      open.push(children);
+      siblings.push({ name: firstArg, args: otherArgs, children });
+      openBlocks.push(children);
     }
   }
   return { directives, problems: problems.slice(0, PROBLEMS_MAX) };

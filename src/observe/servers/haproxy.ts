@@ -1,4 +1,6 @@
-/** Interprets the directives that `configuration-haproxy.awk` prints. Pure. */
+/**
+ * Derives the logs, listeners and backends of HAProxy from the sections that `configuration-haproxy.awk` prints. Pure.
+ */
 
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
 import {
@@ -40,15 +42,15 @@ type Proxy = { readonly kind: string; readonly name: string; readonly settings: 
 /** A section inherits from the `defaults` that it names, or else from the last one before it. */
 const proxiesOf = (sections: readonly Directive[]): readonly Proxy[] => {
   const defaults = new Map<string, readonly Directive[]>();
-  let latest: readonly Directive[] = [];
+  let lastDefaults: readonly Directive[] = [];
   const proxies: Proxy[] = [];
   for (const { name: kind, args, children } of named(sections, 'defaults', 'frontend', 'listen', 'backend')) {
     const [name = '', from] = args;
-    const implicit = kind === 'defaults' ? [] : latest;
+    const implicit = kind === 'defaults' ? [] : lastDefaults;
     const settings = [...(from === undefined ? implicit : (defaults.get(from) ?? [])), ...children];
     if (kind === 'defaults') {
-      latest = settings.slice(-INHERITED_MAX);
-      defaults.set(name, latest);
+      lastDefaults = settings.slice(-INHERITED_MAX);
+      defaults.set(name, lastDefaults);
     } else if (named(settings, 'disabled', 'enabled').at(-1)?.name !== 'disabled') {
       proxies.push({ kind, name: cleanName(name), settings });
     }
@@ -61,22 +63,22 @@ const numbersFrom = (first: number, last: number): readonly number[] =>
 
 /** The TCP addresses of a listener, with one element for each port of a range. */
 const bindsOf = ({ settings }: Proxy) =>
-  named(settings, 'bind').flatMap(({ args: [word = '', ...options] }) => {
-    const [range = '', last] = /-(\d{1,5})$/u.exec(word) ?? [];
-    const { host, port } = parseAddress(word.slice(0, word.length - range.length));
-    if (port === undefined || word.includes('@')) return [];
-    return numbersFrom(port, Math.min(Number(last ?? port), 65_535)).map((one) => ({
+  named(settings, 'bind').flatMap(({ args: [address = '', ...options] }) => {
+    const [range = '', lastPort] = /-(\d{1,5})$/u.exec(address) ?? [];
+    const { host, port } = parseAddress(address.slice(0, address.length - range.length));
+    if (port === undefined || address.includes('@')) return [];
+    return numbersFrom(port, Math.min(Number(lastPort ?? port), 65_535)).map((rangePort) => ({
       host,
-      port: one,
+      port: rangePort,
       options,
     }));
   });
 
 /** Turns `server-template web 3 ADDRESS` into the arguments of the servers web1 to web3. */
-const fromTemplate = ([prefix = '', range = '', ...rest]: readonly string[]) => {
+const fromTemplate = ([prefix = '', range = '', ...serverArgs]: readonly string[]) => {
   const [first = 0, last] = range.split('-').map(Number);
   const numbers = last === undefined ? numbersFrom(1, first) : numbersFrom(first, last);
-  return numbers.map((number) => [`${prefix}${number}`, ...rest]);
+  return numbers.map((number) => [`${prefix}${number}`, ...serverArgs]);
 };
 
 const backendOf = ({ name, settings }: Proxy): Backend => {
@@ -87,8 +89,10 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
       defaultOption = args.at(-1) ?? defaultOption;
       continue;
     }
-    for (const [server = '', word = '', ...options] of keyword === 'server' ? [args] : fromTemplate(args)) {
-      const { host, port, path } = parseAddress(word);
+    for (const [server = '', address = '', ...options] of keyword === 'server'
+      ? [args]
+      : fromTemplate(args)) {
+      const { host, port, path } = parseAddress(address);
       const isBackup = (options.at(-1) ?? defaultOption) === 'backup';
       servers.push({ name: cleanName(server), host: path ?? host, ...(port && { port }), isBackup });
     }
@@ -98,11 +102,14 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
 
 const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Listener => {
   const { kind, name, settings } = proxy;
-  const byDefault = lastValue(settings, 'default_backend') ?? (kind === 'listen' ? name : '');
-  const names = [byDefault, ...named(settings, 'use_backend').map(({ args: [word = ''] }) => word)];
-  const matching = [...new Set(names)].flatMap((word) => {
-    const [start = '', computed] = word.split('%');
-    if (computed === undefined) return backends.get(word) ?? [];
+  const defaultBackend = lastValue(settings, 'default_backend') ?? (kind === 'listen' ? name : '');
+  const names = [
+    defaultBackend,
+    ...named(settings, 'use_backend').map(({ args: [backendName = ''] }) => backendName),
+  ];
+  const matchingBackends = [...new Set(names)].flatMap((backendName) => {
+    const [start = '', dynamicPart] = backendName.split('%');
+    if (dynamicPart === undefined) return backends.get(backendName) ?? [];
     return [...backends.values()].filter((backend) => backend.name.startsWith(start));
   });
   return {
@@ -110,7 +117,7 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
     mode: lastValue(settings, 'mode') === 'http' ? 'http' : 'tcp',
     ports: [...new Set(bindsOf(proxy).map(({ port }) => port))],
     // A `listen` section without servers answers by itself, as the statistics page does.
-    backends: [...new Set(matching)].filter(
+    backends: [...new Set(matchingBackends)].filter(
       (backend) => backend.name !== name || backend.servers.length > 0 || kind !== 'listen',
     ),
   };
@@ -118,17 +125,17 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
 
 /** The last of the directives that set a format wins. HAProxy replaces an HTTP format by the TCP one in TCP mode. */
 const formatOf = ({ settings }: Proxy, { mode }: Listener): string | undefined => {
-  const last = named(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
-  if (last === undefined) return undefined;
-  const [argument = ''] = last.args;
-  if (last.name === 'log-format')
+  const directive = named(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
+  if (directive === undefined) return undefined;
+  const [argument = ''] = directive.args;
+  if (directive.name === 'log-format')
     return argument.replace(
       /\$\{HAPROXY_([A-Z_]{1,10})_LOG_FMT\}/gu,
-      (all, name: string) => FORMATS[name] ?? all,
+      (variable, name: string) => FORMATS[name] ?? variable,
     );
-  if (last.name === 'tcplog') return argument === 'clf' ? FORMATS.TCP_CLF : FORMATS.TCP;
+  if (directive.name === 'tcplog') return argument === 'clf' ? FORMATS.TCP_CLF : FORMATS.TCP;
   if (mode === 'tcp') return FORMATS.TCP;
-  if (last.name === 'httpslog') return FORMATS.HTTPS;
+  if (directive.name === 'httpslog') return FORMATS.HTTPS;
   return argument === 'clf' ? FORMATS.HTTP_CLF : HTTP;
 };
 
@@ -142,18 +149,21 @@ const isSet = (settings: readonly Directive[], option: string): boolean =>
   named(settings, option).at(-1)?.args.length === 0;
 
 /** Requests are logged at the level info, and with `log-separate-errors` the failed ones at the level err. */
-const logsOf = ({ settings }: Proxy, global: readonly Directive[]): readonly AccessLogSetting[] => {
-  const own = named(settings.slice(settings.findLastIndex(({ name }) => name === 'no-log') + 1), 'log');
-  const targets = own.flatMap((log) => (log.args[0] === 'global' ? global : log));
+const logsOf = ({ settings }: Proxy, globalLogs: readonly Directive[]): readonly AccessLogSetting[] => {
+  const logDirectives = named(
+    settings.slice(settings.findLastIndex(({ name }) => name === 'no-log') + 1),
+    'log',
+  );
+  const targets = logDirectives.flatMap((log) => (log.args[0] === 'global' ? globalLogs : log));
   const logs = targets.flatMap(({ args: [target = '', ...options] }): AccessLogSetting | [] => {
     const level = options.find((option) => option !== 'sample') ?? 'debug';
-    const hasAll = level === 'info' || level === 'debug';
-    const hasErrors = isSet(settings, 'log-separate-errors') && ['notice', 'warning', 'err'].includes(level);
-    if (!hasAll && !hasErrors) return [];
+    const logsAllRequests = level === 'info' || level === 'debug';
+    const logsErrors = isSet(settings, 'log-separate-errors') && ['notice', 'warning', 'err'].includes(level);
+    if (!logsAllRequests && !logsErrors) return [];
     return {
       destination: destinationOf(target),
       ...((options.includes('sample') || has(settings, 'silent')) && { isConditional: true }),
-      ...((!hasAll || isSet(settings, 'dontlog-normal')) && { hasOnlyErrors: true }),
+      ...((!logsAllRequests || isSet(settings, 'dontlog-normal')) && { hasOnlyErrors: true }),
     };
   });
   // A second target for the journal with a higher level adds no request to those of the first.
@@ -167,17 +177,17 @@ const logsOf = ({ settings }: Proxy, global: readonly Directive[]): readonly Acc
 const accessLogsOf = (
   proxy: Proxy,
   listener: Listener,
-  global: readonly Directive[],
+  globalLogs: readonly Directive[],
 ): readonly AccessLogSetting[] => {
   const [format, site] = [formatOf(proxy, listener), listener.name];
-  const logs = format === undefined ? [] : logsOf(proxy, global).map((log) => ({ ...log, format, site }));
+  const logs = format === undefined ? [] : logsOf(proxy, globalLogs).map((log) => ({ ...log, format, site }));
   const isOnlyStats = has(proxy.settings, 'stats') && listener.backends.length === 0;
   return logs.length > 0 || listener.mode === 'tcp' || isOnlyStats ? logs : [{ destination: OFF, site }];
 };
 
 const sitesOf = (proxy: Proxy): readonly Site[] => {
-  const words = named(proxy.settings, 'hosts').flatMap(({ args }) => args);
-  const names = [...new Set(words.map((word) => parseAddress(word).host))];
+  const hosts = named(proxy.settings, 'hosts').flatMap(({ args }) => args);
+  const names = [...new Set(hosts.map((address) => parseAddress(address).host))];
   return bindsOf(proxy)
     .filter(({ options }) => !options.includes('accept-proxy'))
     .map(({ host, port, options }) => ({
@@ -190,22 +200,24 @@ const sitesOf = (proxy: Proxy): readonly Site[] => {
 
 export const interpretHaproxy = (sections: readonly Directive[]): Interpreted => {
   const proxies = proxiesOf(sections);
-  const global = named(sections, 'global').flatMap(({ children }) => named(children, 'log'));
-  const pools = proxies.filter(({ kind }) => kind !== 'frontend');
-  const backends = new Map(pools.map((proxy) => [proxy.name, backendOf(proxy)]));
-  const fronts = proxies
+  const globalLogs = named(sections, 'global').flatMap(({ children }) => named(children, 'log'));
+  const backendSections = proxies.filter(({ kind }) => kind !== 'frontend');
+  const backends = new Map(backendSections.map((proxy) => [proxy.name, backendOf(proxy)]));
+  const frontends = proxies
     .filter(({ kind }) => kind !== 'backend')
     .map((proxy) => ({ proxy, listener: listenerOf(proxy, backends) }));
-  const addresses = pools.flatMap(({ settings }) =>
+  const addresses = backendSections.flatMap(({ settings }) =>
     named(settings, 'server', 'server-template').map(
       ({ name, args }) => args[name === 'server' ? 1 : 2] ?? '',
     ),
   );
   return {
-    accessLogs: distinct(fronts.flatMap(({ proxy, listener }) => accessLogsOf(proxy, listener, global))),
+    accessLogs: distinct(
+      frontends.flatMap(({ proxy, listener }) => accessLogsOf(proxy, listener, globalLogs)),
+    ),
     errorLogs: [],
-    sites: distinct(fronts.flatMap(({ proxy }) => sitesOf(proxy))),
-    upstreams: distinct(addresses.filter((word) => !word.includes('@')).flatMap(upstreamsAt)),
-    listeners: fronts.map(({ listener }) => listener),
+    sites: distinct(frontends.flatMap(({ proxy }) => sitesOf(proxy))),
+    upstreams: distinct(addresses.filter((address) => !address.includes('@')).flatMap(upstreamsAt)),
+    listeners: frontends.map(({ listener }) => listener),
   };
 };

@@ -1,4 +1,7 @@
-/** Interprets the directives that `configuration-nginx.awk` prints. Pure. */
+/**
+ * Derives the logs, sites and upstreams of nginx from its directives, as `configuration-nginx.awk` prints them. `pass`
+ * stands for `proxy_pass` and similar directives. Pure.
+ */
 
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
 import {
@@ -15,12 +18,12 @@ import {
 import { type Directive, distinct, flattened, has, lastValue, named } from './directives.ts';
 import type { Interpreted, Site, Upstream } from './types.ts';
 
-const COMBINED =
+const COMBINED_FORMAT =
   '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"';
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n' };
-const unescaped = (word: string): string =>
-  word.replace(/\\(["'\\trn])/gu, (_, character: string) => ESCAPES[character] ?? character);
+const unescaped = (text: string): string =>
+  text.replace(/\\(["'\\trn])/gu, (_, character: string) => ESCAPES[character] ?? character);
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -35,11 +38,11 @@ const timeMs = (text: string): number =>
 type Context = { readonly prefix: string; readonly formats: ReadonlyMap<string, string> };
 
 const formatsIn = (http: readonly Directive[]): Context['formats'] => {
-  const defined = named(flattened(http), 'log_format').map(({ args: [name = '', ...parts] }) => {
+  const customFormats = named(flattened(http), 'log_format').map(({ args: [name = '', ...parts] }) => {
     const strings = parts[0]?.startsWith('escape=') ? parts.slice(1) : parts;
     return [name, strings.map(unescaped).join('')] as const;
   });
-  return new Map([['combined', COMBINED], ...defined]);
+  return new Map([['combined', COMBINED_FORMAT], ...customFormats]);
 };
 
 const destinationOf = (target: string, prefix: string): LogDestination => {
@@ -68,11 +71,11 @@ const settingOf = (args: readonly string[], { prefix, formats }: Context): Acces
 type Logs = readonly AccessLogSetting[];
 
 /** The logs of a block. Its own directives replace all inherited ones, and `off` cancels the others of its level. */
-const logsOf = (block: readonly Directive[], inherited: Logs, context: Context): Logs => {
-  const own = named(block, 'access_log');
-  if (own.length === 0) return inherited;
-  if (own.some(({ args }) => args[0] === 'off')) return [];
-  return own
+const logsOf = (block: readonly Directive[], inheritedLogs: Logs, context: Context): Logs => {
+  const directives = named(block, 'access_log');
+  if (directives.length === 0) return inheritedLogs;
+  if (directives.some(({ args }) => args[0] === 'off')) return [];
+  return directives
     .map(({ args }) => settingOf(args, context))
     .filter(({ destination }) => destination.kind !== 'off');
 };
@@ -82,12 +85,13 @@ const rootLocation = (server: readonly Directive[]): readonly Directive[] =>
 
 /** False for a server that only redirects, refuses or shows nginx's own status. */
 const servesSomething = (server: readonly Directive[]): boolean => {
-  const all = flattened(server);
+  const allDirectives = flattened(server);
   if (has(server, 'return')) return false;
-  if (has(all, 'pass')) return true;
+  if (has(allDirectives, 'pass')) return true;
   const locations = named(server, 'location').map(({ children }) => children);
   const isOnlyStatus =
-    has(all, 'stub_status') && locations.every((one) => has(one, 'stub_status') || has(one, 'return'));
+    has(allDirectives, 'stub_status') &&
+    locations.every((location) => has(location, 'stub_status') || has(location, 'return'));
   return !isOnlyStatus && !has(rootLocation(server), 'return');
 };
 
@@ -100,21 +104,23 @@ const namesOf = (server: readonly Directive[]): readonly string[] => [
   ),
 ];
 
-const logsOfServer = (server: readonly Directive[], inherited: Logs, context: Context): Logs => {
-  const own = logsOf(server, inherited, context);
-  const ofLocations = flattened(server).flatMap(({ children }) => logsOf(children, [], context));
+const logsOfServer = (server: readonly Directive[], inheritedLogs: Logs, context: Context): Logs => {
+  const serverLogs = logsOf(server, inheritedLogs, context);
+  const locationLogs = flattened(server).flatMap(({ children }) => logsOf(children, [], context));
   const isOff =
-    own.length === 0 && logsOf(rootLocation(server), [], context).length === 0 && servesSomething(server);
+    serverLogs.length === 0 &&
+    logsOf(rootLocation(server), [], context).length === 0 &&
+    servesSomething(server);
   const [site] = namesOf(server);
-  const all = [...own, ...ofLocations, ...(isOff ? [{ destination: OFF }] : [])];
-  return site === undefined ? all : all.map((setting) => ({ ...setting, site }));
+  const settings = [...serverLogs, ...locationLogs, ...(isOff ? [{ destination: OFF }] : [])];
+  return site === undefined ? settings : settings.map((setting) => ({ ...setting, site }));
 };
 
 /** nginx opens a file once, so a buffer that one directive sets holds the lines of all that name the file. */
 const withSharedBuffers = (logs: Logs): Logs => {
   const pathOf = ({ destination }: AccessLogSetting) => pathsOf([destination])[0];
-  const buffered = logs.filter((log) => log.flushMs !== undefined && pathOf(log) !== undefined);
-  const flushByPath = new Map(buffered.map((log) => [pathOf(log), log.flushMs]));
+  const bufferedLogs = logs.filter((log) => log.flushMs !== undefined && pathOf(log) !== undefined);
+  const flushByPath = new Map(bufferedLogs.map((log) => [pathOf(log), log.flushMs]));
   return logs.map((log) => {
     const flushMs = flushByPath.get(pathOf(log));
     return flushMs === undefined ? log : { ...log, flushMs };
@@ -122,10 +128,10 @@ const withSharedBuffers = (logs: Logs): Logs => {
 };
 
 const listensOf = (server: readonly Directive[]) => {
-  const written = named(server, 'listen').map(({ args }) => args);
-  return (written.length > 0 ? written : [['80']]).flatMap(([word = '', ...options]) => {
-    const { host, port = 80, path } = parseAddress(word);
-    if (word === '' || path !== undefined || options.includes('quic')) return [];
+  const listenArgs = named(server, 'listen').map(({ args }) => args);
+  return (listenArgs.length > 0 ? listenArgs : [['80']]).flatMap(([address = '', ...options]) => {
+    const { host, port = 80, path } = parseAddress(address);
+    if (address === '' || path !== undefined || options.includes('quic')) return [];
     const socket = `${host.replace(/^(?:\*|0\.0\.0\.0)$/u, '')} ${port}`;
     return { socket, host, port, options: lastValue(server, 'ssl') === 'on' ? [...options, 'ssl'] : options };
   });
@@ -139,35 +145,43 @@ const sitesOf = (servers: readonly (readonly Directive[])[]): readonly Site[] =>
   });
   const socketsWith = (option: string) =>
     new Set(listens.filter(({ options }) => options.includes(option)).map(({ socket }) => socket));
-  const [tls, proxied] = [socketsWith('ssl'), socketsWith('proxy_protocol')];
+  const [tlsSockets, proxyProtocolSockets] = [socketsWith('ssl'), socketsWith('proxy_protocol')];
   return listens
-    .filter(({ socket }) => !proxied.has(socket))
-    .map(({ names, port, host, socket }) => ({ names, port, isTls: tls.has(socket), ...boundTo(host) }));
+    .filter(({ socket }) => !proxyProtocolSockets.has(socket))
+    .map(({ names, port, host, socket }) => ({
+      names,
+      port,
+      isTls: tlsSockets.has(socket),
+      ...boundTo(host),
+    }));
 };
 
 /** The servers of `upstream` blocks, and the destinations that do not name such a block. */
-const upstreamsOf = (all: readonly Directive[]): readonly Upstream[] => {
-  const groups = new Set(named(all, 'upstream').map(({ args }) => args[0]?.toLowerCase()));
-  return named(all, 'pass', 'server').flatMap(({ name, args: [word = ''] }) =>
-    name === 'pass' && groups.has(parseAddress(word).host) ? [] : upstreamsAt(word),
+const upstreamsOf = (allDirectives: readonly Directive[]): readonly Upstream[] => {
+  const groups = new Set(named(allDirectives, 'upstream').map(({ args }) => args[0]?.toLowerCase()));
+  return named(allDirectives, 'pass', 'server').flatMap(({ name, args: [address = ''] }) =>
+    name === 'pass' && groups.has(parseAddress(address).host) ? [] : upstreamsAt(address),
   );
 };
 
 export const interpretNginx = (directives: readonly Directive[]): Interpreted => {
-  const all = flattened(directives);
+  const allDirectives = flattened(directives);
   const http = named(directives, 'http').flatMap(({ children }) => children);
   const servers = named(http, 'server').map(({ children }) => children);
   const context = { prefix: lastValue(directives, 'prefix') ?? '', formats: formatsIn(http) };
   const defaultLogs = named(directives, 'default_access_log').map(({ args }) => settingOf(args, context));
-  const inherited = logsOf(http, defaultLogs, context);
+  const inheritedLogs = logsOf(http, defaultLogs, context);
   const defaultErrorLog = has(directives, 'error_log') ? [] : named(directives, 'default_error_log');
-  const errorLogs = [...defaultErrorLog, ...named(all, 'error_log')].map(({ args: [target = ''] }) =>
-    /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
+  const errorLogs = [...defaultErrorLog, ...named(allDirectives, 'error_log')].map(
+    ({ args: [target = ''] }) =>
+      /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
   );
   return {
-    accessLogs: distinct(withSharedBuffers(servers.flatMap((one) => logsOfServer(one, inherited, context)))),
+    accessLogs: distinct(
+      withSharedBuffers(servers.flatMap((server) => logsOfServer(server, inheritedLogs, context))),
+    ),
     errorLogs: pathsOf(errorLogs),
     sites: distinct(sitesOf(servers)),
-    upstreams: distinct(upstreamsOf(all)),
+    upstreams: distinct(upstreamsOf(allDirectives)),
   };
 };

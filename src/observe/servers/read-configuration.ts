@@ -27,10 +27,10 @@ const INTERPRETERS: Readonly<Record<Syntax, (directives: readonly Directive[]) =
 export const SYNTAXES = Object.keys(INTERPRETERS) as readonly Syntax[];
 
 const KILL_AFTER_S = 6;
-const ANSWER_BYTES = 2 * 1024 ** 2;
-const NOTHING: Interpreted = { accessLogs: [], errorLogs: [], sites: [], upstreams: [] };
+const MAX_OUTPUT_BYTES = 2 * 1024 ** 2;
+const EMPTY_CONFIGURATION: Interpreted = { accessLogs: [], errorLogs: [], sites: [], upstreams: [] };
 
-/** The words before the awk program. The filter share/plasmatop-read-only knows each program by its hash. */
+/** The arguments before the awk program. The filter share/plasmatop-read-only knows each program by its hash. */
 export const CONFIGURATION_COMMAND_START = killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', 'awk');
 
 export const configurationCommand = (syntax: Syntax, unit: UnitName): Command => {
@@ -48,13 +48,17 @@ type Configuration = Interpreted & SiteConfiguration;
 const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | undefined => {
   const { status, parts } = parseParts(stdout, { configuration: [] });
   if (status === 'not-run') return undefined;
-  const isCut = status === 'cut-off';
+  const isTruncated = status === 'cut-off';
   const { directives, problems } = parseDirectives(
-    isCut ? parts.configuration.slice(0, -1) : parts.configuration,
+    isTruncated ? parts.configuration.slice(0, -1) : parts.configuration,
   );
-  const read = tryRead(() => INTERPRETERS[syntax](directives), stdout.length > SHORT_BYTES);
-  const limit = isCut || !read.ok ? [problemOf('limit', lastValue(directives, 'main') ?? syntax)] : [];
-  return { ...(read.ok ? read.value : NOTHING), problems: [...limit, ...problems] };
+  const interpretation = tryRead(() => INTERPRETERS[syntax](directives), stdout.length > SHORT_BYTES);
+  const limitProblems =
+    isTruncated || !interpretation.ok ? [problemOf('limit', lastValue(directives, 'main') ?? syntax)] : [];
+  return {
+    ...(interpretation.ok ? interpretation.value : EMPTY_CONFIGURATION),
+    problems: [...limitProblems, ...problems],
+  };
 };
 
 /**
@@ -66,8 +70,10 @@ export const readConfiguration = async (
   syntax: Syntax,
   unit: UnitName,
 ): Promise<{ readonly hasAnswered: boolean; readonly configuration?: Configuration }> => {
-  const ran = await shell.run(remoteCommand(configurationCommand(syntax, unit)), { maxBytes: ANSWER_BYTES });
-  return ran.ok
-    ? { hasAnswered: true, configuration: parseConfiguration(syntax, ran.stdout) }
+  const result = await shell.run(remoteCommand(configurationCommand(syntax, unit)), {
+    maxBytes: MAX_OUTPUT_BYTES,
+  });
+  return result.ok
+    ? { hasAnswered: true, configuration: parseConfiguration(syntax, result.stdout) }
     : { hasAnswered: false };
 };

@@ -34,8 +34,8 @@ const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 /** The program of an `ExecStart` property. A launcher is skipped with its options, numbers and assignments. */
 const programOf = (command: string): string => {
   const [, path = '', argv = ''] = /^\{ path=(\S*) ; argv\[\]=([^;]*)/u.exec(command) ?? [];
-  const words = [path, ...argv.split(' ').slice(1)].filter((word) => !/^(?:-|\d*$)|=/u.test(word));
-  const program = words.map(baseName).find((name) => !LAUNCHER.test(name)) ?? baseName(path);
+  const tokens = [path, ...argv.split(' ').slice(1)].filter((token) => !/^(?:-|\d*$)|=/u.test(token));
+  const program = tokens.map(baseName).find((name) => !LAUNCHER.test(name)) ?? baseName(path);
   return APACHE_SCRIPT.test(program) ? 'apache2' : cleanName(program);
 };
 

@@ -75,8 +75,9 @@ export const proxyThrough = (hop: Destination, controlPath?: string): string => 
     ...settings.flatMap((setting) => ['-o', setting]),
     ...destinationArgv(hop),
   ];
-  const literal = (parts: readonly string[]): string => remoteCommand(parts).replaceAll('%', '%%');
-  return `${literal(argv)} -W '[%h]:%p' -- ${literal([hop.target])}`;
+  const quoteForProxyCommand = (parts: readonly string[]): string =>
+    remoteCommand(parts).replaceAll('%', '%%');
+  return `${quoteForProxyCommand(argv)} -W '[%h]:%p' -- ${quoteForProxyCommand([hop.target])}`;
 };
 
 /** The environment for a login without prompts. Clients before 8.4 use SSH_ASKPASS only if DISPLAY is set. */
@@ -85,53 +86,73 @@ export const unattendedEnvironment = ({ unattended }: SshEndpoint): Readonly<Rec
     ? {}
     : { SSH_ASKPASS: unattended.askpass, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: 'none' };
 
-/** The arguments of `ssh`, without `ssh` itself. When an option is given twice, ssh uses the first value. */
-export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
-  const master = role.kind === 'master';
-  const isLoginTest = role.kind === 'login-test';
-  const mayPrompt = master && !role.batch;
-  const proxy = endpoint.proxy?.command ?? (mayPrompt ? undefined : endpoint.unattended?.proxyCommand);
-  // ssh must not give up a tunnel that waits for a sign-on, so the console's own deadline applies to tunnels.
-  const connectMs = endpoint.connectTimeoutMs + (endpoint.hasTunnel ? APPROVAL_MS : 0);
-  const seconds = Math.max(1, Math.ceil(connectMs / 1000));
-  const settings = [
-    `BatchMode=${mayPrompt ? 'no' : 'yes'}`,
-    `ControlMaster=${master ? 'yes' : 'no'}`,
-    'ControlPersist=no',
-    `ConnectTimeout=${seconds}`,
-    // The console retries by itself (see retry.ts).
-    'ConnectionAttempts=1',
-    'ClearAllForwardings=yes',
-    'PermitLocalCommand=no',
-    'RemoteCommand=none',
-    // `ssh -W` reports an accepted connection only at DEBUG1. Below INFO, a master prints neither the banner nor the
-    // reason why a forwarded connection failed.
-    `LogLevel=${isLoginTest || role.kind === 'forward' ? 'DEBUG1' : master ? 'INFO' : 'ERROR'}`,
-    ...(isLoginTest ? ['FingerprintHash=sha256'] : []),
-    // These debug messages name the server's version.
-    ...(endpoint.isOldClient || !master ? [] : ['LogVerbose=*:compat_banner():*']),
-    ...(endpoint.isOldClient ? [] : SETTINGS_OF_8_7),
-    ...(endpoint.isOldClient || master ? [] : ['SessionType=default']),
-    // Without a master, ssh would open a connection of its own. This makes it fail at once with a message,
-    // because ssh itself may print none.
-    ...(master || isLoginTest ? [] : ["ProxyCommand=sh -c 'echo plasmatop: no connection to share >&2'"]),
-    ...((master || isLoginTest) && proxy !== undefined ? [`ProxyCommand=${proxy}`] : []),
-    ...endpoint.options,
-    'ServerAliveInterval=5',
-    // During the login, ssh waits for the server only for the interval times this count.
-    `ServerAliveCountMax=${master && role.isPatient ? 24 : 2}`,
-  ];
-  return [
-    ...destinationArgv({ ...endpoint, options: [] }),
-    '-S',
-    isLoginTest ? 'none' : endpoint.controlPath.replaceAll('%', '%%'),
-    role.kind === 'shell' ? '-tt' : '-T',
-    '-a',
-    '-x',
-    ...settings.flatMap((setting) => ['-o', setting]),
-    ...(master ? ['-N'] : role.kind === 'forward' ? ['-W', role.to] : []),
-    '--',
-    endpoint.target,
-    ...(isLoginTest ? ['true'] : []),
-  ];
+/**
+ * `ssh -W` reports an accepted connection only at DEBUG1. Below INFO, a master prints neither the banner nor the reason
+ * why a forwarded connection failed.
+ */
+const LOG_LEVELS: Readonly<Record<SshRole['kind'], string>> = {
+  master: 'INFO',
+  'login-test': 'DEBUG1',
+  forward: 'DEBUG1',
+  shell: 'ERROR',
 };
+
+const mayPrompt = (role: SshRole): boolean => role.kind === 'master' && !role.batch;
+
+const connectTimeoutSeconds = ({ connectTimeoutMs, hasTunnel }: SshEndpoint): number => {
+  // ssh must not give up a tunnel that waits for a sign-on, so the console's own deadline applies to tunnels.
+  const connectMs = connectTimeoutMs + (hasTunnel ? APPROVAL_MS : 0);
+  return Math.max(1, Math.ceil(connectMs / 1000));
+};
+
+/** The settings that need OpenSSH 8.7. The extra debug messages of a master name the server's version. */
+const newClientSettings = (role: SshRole): readonly string[] =>
+  role.kind === 'master'
+    ? ['LogVerbose=*:compat_banner():*', ...SETTINGS_OF_8_7]
+    : [...SETTINGS_OF_8_7, 'SessionType=default'];
+
+const proxySettings = ({ proxy, unattended }: SshEndpoint, role: SshRole): readonly string[] => {
+  // Without a master, ssh would open a connection of its own. This makes it fail at once with a message, because ssh
+  // itself may print none.
+  if (role.kind === 'shell' || role.kind === 'forward')
+    return ["ProxyCommand=sh -c 'echo plasmatop: no connection to share >&2'"];
+  const command = proxy?.command ?? (mayPrompt(role) ? undefined : unattended?.proxyCommand);
+  return command === undefined ? [] : [`ProxyCommand=${command}`];
+};
+
+/** The values for `-o`. When an option is given twice, ssh uses the first value. */
+const sshSettings = (endpoint: SshEndpoint, role: SshRole): readonly string[] => [
+  `BatchMode=${mayPrompt(role) ? 'no' : 'yes'}`,
+  `ControlMaster=${role.kind === 'master' ? 'yes' : 'no'}`,
+  'ControlPersist=no',
+  `ConnectTimeout=${connectTimeoutSeconds(endpoint)}`,
+  // The console retries by itself (see retry.ts).
+  'ConnectionAttempts=1',
+  'ClearAllForwardings=yes',
+  'PermitLocalCommand=no',
+  'RemoteCommand=none',
+  `LogLevel=${LOG_LEVELS[role.kind]}`,
+  ...(role.kind === 'login-test' ? ['FingerprintHash=sha256'] : []),
+  ...(endpoint.isOldClient ? [] : newClientSettings(role)),
+  ...proxySettings(endpoint, role),
+  ...endpoint.options,
+  'ServerAliveInterval=5',
+  // During the login, ssh waits for the server only for the interval times this count.
+  `ServerAliveCountMax=${role.kind === 'master' && role.isPatient ? 24 : 2}`,
+];
+
+/** The arguments of `ssh`, without `ssh` itself. */
+export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => [
+  ...destinationArgv({ ...endpoint, options: [] }),
+  '-S',
+  role.kind === 'login-test' ? 'none' : endpoint.controlPath.replaceAll('%', '%%'),
+  role.kind === 'shell' ? '-tt' : '-T',
+  '-a',
+  '-x',
+  ...sshSettings(endpoint, role).flatMap((setting) => ['-o', setting]),
+  ...(role.kind === 'master' ? ['-N'] : []),
+  ...(role.kind === 'forward' ? ['-W', role.to] : []),
+  '--',
+  endpoint.target,
+  ...(role.kind === 'login-test' ? ['true'] : []),
+];

@@ -7,12 +7,13 @@ import { waitAtMost } from './wait.ts';
 /** The remaining nodes are skipped after this many refused logins in a row: a wrong key is usually wrong everywhere. */
 const REFUSALS_IN_ROW = 3;
 /** How long to wait for the nodes behind a jump host to connect, or to turn out to need a prompt themselves. */
-const BEHIND_MS = 10_000;
+const BEHIND_JUMP_WAIT_MS = 10_000;
 
 /** When each login last prompted, as a serial number. */
-const turns = new WeakMap<Login, number>();
-let lastTurn = 0;
-const byTurn = (a: Asked, b: Asked): number => (turns.get(a.login) ?? 0) - (turns.get(b.login) ?? 0);
+const lastPromptNumbers = new WeakMap<Login, number>();
+let promptCount = 0;
+const byLastPrompt = (a: Asked, b: Asked): number =>
+  (lastPromptNumbers.get(a.login) ?? 0) - (lastPromptNumbers.get(b.login) ?? 0);
 
 export type Asked = { readonly name: string; readonly login: Login };
 
@@ -24,38 +25,49 @@ export type Asked = { readonly name: string; readonly login: Login };
 export const askAll = async (
   nodes: readonly Asked[],
   jumpsOf: (login: Login) => readonly Jump[],
-  person: Person,
+  operator: Person,
   isWanted: (state: LinkState) => boolean,
 ): Promise<void> => {
-  const { onLine, signal } = person;
-  const asked = new Set<Login>();
-  const pending = (): readonly Asked[] =>
+  const { onLine, signal } = operator;
+  const promptedLogins = new Set<Login>();
+  const pendingLogins = (): readonly Asked[] =>
     nodes
       .flatMap((node) => {
-        const first = [...jumpsOf(node.login), node].find(({ login }) => login.connection() === undefined);
-        return first && !asked.has(first.login) && isWanted(first.login.state()) ? [first] : [];
+        const firstUnconnected = [...jumpsOf(node.login), node].find(
+          ({ login }) => login.connection() === undefined,
+        );
+        return firstUnconnected &&
+          !promptedLogins.has(firstUnconnected.login) &&
+          isWanted(firstUnconnected.login.state())
+          ? [firstUnconnected]
+          : [];
       })
-      .toSorted(byTurn);
+      .toSorted(byLastPrompt);
+  const waitForHostsBehind = (jumpLogin: Login): Promise<unknown> => {
+    const routes = nodes.map((node) => [...jumpsOf(node.login), node].map((hop) => hop.login));
+    const waitForRoute = async (route: readonly Login[]): Promise<void> => {
+      if (!route.includes(jumpLogin)) return;
+      for (const hop of route) await hop.ready();
+    };
+    return waitAtMost(Promise.all(routes.map(waitForRoute)), BEHIND_JUMP_WAIT_MS, signal);
+  };
+
   let refusals = 0;
-  for (let [next] = pending(); next !== undefined && !signal?.aborted; [next] = pending()) {
+  for (let [next] = pendingLogins(); next !== undefined && !signal?.aborted; [next] = pendingLogins()) {
     if (refusals === REFUSALS_IN_ROW) {
-      onLine(`${refusals} logins in a row were refused: skipping ${pending().length} more nodes`);
+      onLine(`${refusals} logins in a row were refused: skipping ${pendingLogins().length} more nodes`);
       return;
     }
     const { name, login } = next;
-    asked.add(login);
-    lastTurn += 1;
-    turns.set(login, lastTurn);
+    promptedLogins.add(login);
+    promptCount += 1;
+    lastPromptNumbers.set(login, promptCount);
     onLine(`${name}: ${login.problem()?.detail}`);
     onLine(`${name}: ssh may prompt you now; you may need to touch your security key`);
-    const result = await login.connect(person);
+    const result = await login.connect(operator);
     // Ctrl-C cancels all remaining prompts, not only this one.
     if (result.state === 'failed' && result.failure.kind === 'cancelled') return;
     refusals = result.state === 'up' ? 0 : refusals + 1;
-    const routes = nodes.map((node) => [...jumpsOf(node.login), node].map((hop) => hop.login));
-    const follow = async (route: readonly Login[]): Promise<void> => {
-      if (route.includes(login)) for (const hop of route) await hop.ready();
-    };
-    await waitAtMost(Promise.all(routes.map(follow)), BEHIND_MS, signal);
+    await waitForHostsBehind(login);
   }
 };

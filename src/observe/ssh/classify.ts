@@ -6,7 +6,7 @@ import { PROMPT_MARKER, type SshEndpoint } from './argv.ts';
 type Rule = {
   readonly kind: SshFailureKind;
   /** Tested on each line; the last line that matches becomes the detail. */
-  readonly expr: RegExp;
+  readonly pattern: RegExp;
   readonly remedy: string;
   readonly isGoingDown?: true;
 };
@@ -48,86 +48,94 @@ export const TINYSSH: SshFailure = {
 const RULES: readonly Rule[] = [
   {
     kind: 'host-key-changed',
-    expr: /REMOTE HOST IDENTIFICATION HAS CHANGED|^Host key for .* has changed|REVOKED HOST KEY|marked as revoked|differs from the key for the IP address/u,
+    pattern:
+      /REMOTE HOST IDENTIFICATION HAS CHANGED|^Host key for .* has changed|REVOKED HOST KEY|marked as revoked|differs from the key for the IP address/u,
     remedy: 'find out why its key changed; if the node was rebuilt, remove the old key with ssh-keygen -R',
   },
   {
     kind: 'config',
-    expr: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
+    pattern:
+      /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
     remedy:
       'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows the effective settings',
   },
   {
     kind: 'config',
-    expr: /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
+    pattern:
+      /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
     remedy: 'check that the port is an SSH server and that it shares an algorithm with this client',
   },
   {
     kind: 'host-key-unknown',
-    expr: /host key is known for|Host key verification failed/u,
+    pattern: /host key is known for|Host key verification failed/u,
     remedy: 'connect once by hand and check the fingerprint, or add its key to known_hosts',
   },
   {
     kind: 'agent',
-    expr: /^sign_and_send_pubkey: signing failed.{0,200}agent/u,
+    pattern: /^sign_and_send_pubkey: signing failed.{0,200}agent/u,
     remedy: 'the node accepts the key, but your ssh agent does not sign: unlock or touch the key',
   },
   {
     // The server offers no public-key method.
     kind: 'asks',
-    expr: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`, 'u'),
+    pattern: new RegExp(
+      `Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`,
+      'u',
+    ),
     remedy: 'the node requires a code or a password: the console prompts for it at startup and on :log in',
   },
   {
     kind: 'auth',
-    expr: /Permission denied \(|Permission denied, please try again|Too many authentication failures|No supported authentication methods|UNPROTECTED PRIVATE KEY/u,
+    pattern:
+      /Permission denied \(|Permission denied, please try again|Too many authentication failures|No supported authentication methods|UNPROTECTED PRIVATE KEY/u,
     remedy:
       'check user and key: `ssh-add -l` lists the keys offered, ssh_config names the user; sshd also refuses keys while others may write to the home there',
   },
   {
     kind: 'expired',
-    expr: /account has expired/u,
+    pattern: /account has expired/u,
     remedy: 'an administrator must renew the account: `chage -l USER` on the node shows what has expired',
   },
   {
     kind: 'expired',
-    expr: /password has expired/u,
+    pattern: /password has expired/u,
     remedy: 'log in to the node by hand, which asks for a new password',
   },
   {
     kind: 'closed',
-    expr: /^"?System is going down/u,
+    pattern: /^"?System is going down/u,
     remedy: 'the node reboots or powers off within five minutes; `shutdown -c` as root there cancels that',
     isGoingDown: true,
   },
   {
     kind: 'closed',
-    expr: /not permitted to log in|^"?System is booting up/u,
+    pattern: /not permitted to log in|^"?System is booting up/u,
     remedy: 'wait until the node has booted; if logins stay blocked, remove /run/nologin there as root',
   },
   {
     kind: 'dns',
-    expr: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
+    pattern: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
     remedy: 'correct the ssh name in the configuration, or add the host to ssh_config or DNS',
   },
   {
     kind: 'refused',
-    expr: /Connection refused|administratively prohibited/u,
+    pattern: /Connection refused|administratively prohibited/u,
     remedy: 'the host is up but its sshd does not answer: check that sshd runs and on which port',
   },
   {
     kind: 'timeout',
-    expr: /timed out|^Timeout, server .* not responding/u,
+    pattern: /timed out|^Timeout, server .* not responding/u,
     remedy: 'check power, network and firewall between here and the node',
   },
   {
     kind: 'unreachable',
-    expr: /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
+    pattern:
+      /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
     remedy: 'check the address and the route from here to the node',
   },
   {
     kind: 'busy',
-    expr: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
+    pattern: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
     remedy: 'sshd on the node rejects new connections (MaxStartups): plasmatop will retry',
   },
 ];
@@ -173,23 +181,25 @@ const linesOf = (stderr: string): string[] =>
 /** Why a connection, or an attempt to connect, ended; `stderr` is the output of that ssh process. */
 export const classifyConnection = (stderr: string): SshFailure => {
   // A "banner exchange" line only repeats the error before it.
-  const lines = linesOf(stderr).filter((line, at) => at === 0 || !line.startsWith('banner exchange: '));
+  const lines = linesOf(stderr).filter((line, index) => index === 0 || !line.startsWith('banner exchange: '));
   // A final "Permission denied" outranks earlier errors, such as an unreadable key: the host counted a failed login.
-  const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
-  const isDenied = last?.includes('Permission denied (') === true;
-  for (const { kind, expr, remedy, isGoingDown } of RULES) {
+  const lastError = lines.findLast(
+    (line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line),
+  );
+  const isDenied = lastError?.includes('Permission denied (') === true;
+  for (const { kind, pattern, remedy, isGoingDown } of RULES) {
     if (isDenied && !['agent', 'asks', 'auth'].includes(kind)) continue;
-    const detail = lines.findLast((line) => expr.test(line));
+    const detail = lines.findLast((line) => pattern.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
       ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
       : { kind, detail, remedy, ...(isGoingDown && { isGoingDown }) };
   }
   // The node's last message before it closes the connection is the reason.
-  const errorText = lines.filter((line) => !/^(?:Connection closed by|Disconnected from) /u.test(line));
+  const errorLines = lines.filter((line) => !/^(?:Connection closed by|Disconnected from) /u.test(line));
   const detail =
-    errorText.findLast((line) => !line.startsWith('Received disconnect from ')) ??
-    errorText.at(-1) ??
+    errorLines.findLast((line) => !line.startsWith('Received disconnect from ')) ??
+    errorLines.at(-1) ??
     lines.at(-1);
   return { kind: 'closed', detail: detail ?? 'the connection ended', remedy: CLOSED_REMEDY };
 };

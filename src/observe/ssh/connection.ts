@@ -1,4 +1,7 @@
-/** One established connection, with the long-running commands that keep a session of it open. */
+/**
+ * One established ssh connection, which is held by an OpenSSH ControlMaster process (the master). This file opens
+ * sessions and port forwards on it, and learns how many sessions the node's sshd allows.
+ */
 
 import { lstatSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -21,7 +24,7 @@ import type { Link, OpenEnd, Opened, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** The exit of a master may be noticed this much later than the end of its commands. */
-const MASTER_DEATH_MS = 250;
+const MASTER_EXIT_DELAY_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
 /** sshd still counts a closed session if the request for the next one arrives right after the close. */
 const FREE_MS = 50;
@@ -70,40 +73,42 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   const mux = createMux(endpoint.controlPath);
   const variables = Object.entries({ ...endpoint.environment, ...SSH_ENVIRONMENT });
   /** The destinations whose last forward failed. */
-  const failing = new Set<string>();
+  const failingDestinations = new Set<string>();
 
   let hasFewSessions = false;
   /** `taken`: sessions requested or open. `peak`: the most ever open at once. `limit`: the inferred MaxSessions. */
   const sessions = { taken: 0, open: new Set<unknown>(), peak: 1, limit: Number.POSITIVE_INFINITY };
 
   /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
-  const death = async (): Promise<SshFailure | undefined> => {
-    const died = await waitAtMost(master.ended, MASTER_DEATH_MS);
-    return died.kind === 'value' ? died.value : undefined;
+  const masterFailure = async (): Promise<SshFailure | undefined> => {
+    const masterExit = await waitAtMost(master.ended, MASTER_EXIT_DELAY_MS);
+    return masterExit.kind === 'value' ? masterExit.value : undefined;
   };
   void mux.ended.then(async (fault) => {
     // If the master is exiting, wait for it, so that its own error is the one reported.
-    if (fault === undefined) await death();
+    if (fault === undefined) await masterFailure();
     master.kill({ ...NO_MASTER, ...(fault && { detail: `the connection was given up: ${fault}` }) });
   });
 
   /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */
   const start = (line: string): OpenProcess => {
+    // Each request has a type, a flag for whether a reply is wanted, and its arguments (RFC 4254, section 6).
     const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
     const isOverLimit = sessions.taken >= sessions.limit;
     // The first refusals do not reveal the limit, because the delay of `FREE_MS` applies only after a refusal.
-    const showsLimit = hasFewSessions && !isOverLimit;
+    const refusalRevealsLimit = hasFewSessions && !isOverLimit;
     const { stream, stderr, ...channel } = mux.open({ type: 'session', requests, isOverLimit });
     if (!isOverLimit) sessions.taken += 1;
     void channel.opened.then(() => {
-      sessions.peak = Math.max(sessions.peak, sessions.open.add(stream).size);
+      sessions.open.add(stream);
+      sessions.peak = Math.max(sessions.peak, sessions.open.size);
     });
     const closed = Promise.withResolvers<Awaited<OpenProcess['ended']>>();
     void channel.ended.then(async ({ refusal, exitCode }) => {
       const outputs = [stream, stderr].map((output) => finished(output.resume(), { writable: false }));
       hasFewSessions ||= refusal !== undefined;
       sessions.open.delete(stream);
-      if (refusal && showsLimit) sessions.limit = sessions.peak;
+      if (refusal && refusalRevealsLimit) sessions.limit = sessions.peak;
       await Promise.allSettled([...outputs, hasFewSessions && !refusal && sleep(FREE_MS)]);
       if (!isOverLimit) sessions.taken -= 1;
       if (!refusal) sessionLimit.ended();
@@ -117,42 +122,73 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
   };
   const limits = { timeoutMs: LOGIN_SHELL_MS, maxBytes: 65_536, clock, signal: closing };
   /** Wraps a line for `sh` if the login shell on the node is not a POSIX shell. */
-  const carry = createLoginShell((line) => runToEnd(start(line), limits));
+  const adaptToLoginShell = createLoginShell((line) => runToEnd(start(line), limits));
 
   /** Starts a long-running command. The session limit may close it to make room for a more important one. */
-  const startFor = (line: string, use: Use): OpenProcess => {
-    const started = start(line);
-    void started.ended.then(sessionLimit.hold(use, started.close));
-    return started;
+  const startLongRunning = (line: string, purpose: Use): OpenProcess => {
+    const session = start(line);
+    const release = sessionLimit.hold(purpose, session.close);
+    void session.ended.then(release);
+    return session;
   };
 
   /** Checks the owner too: after a tmp cleaner removes the directory, any account may create a socket at that path. */
   const hasSocket = (): boolean =>
     lstatSync(endpoint.controlPath, { throwIfNoEntry: false })?.uid === process.geteuid?.();
 
-  const forwardByChannel: Link['forward'] = async (to, signal) => {
-    const fields = [to.host, to.port, '127.0.0.1', 0];
+  const forwardByChannel: Link['forward'] = async (destination, signal) => {
+    // The destination is followed by the address and the port of the originator (RFC 4254, section 7.2).
+    const fields = [destination.host, destination.port, '127.0.0.1', 0];
     const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
-    const end = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
+    const result = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
     // TLS and undici use only the socket methods that this stream also has.
-    if (end.kind === 'value' && !end.value) return { ok: true, socket: stream as Socket };
+    if (result.kind === 'value' && !result.value) return { ok: true, socket: stream as Socket };
     stream.destroy();
-    if (end.kind === 'aborted') return { ok: false, failure: CANCELLED };
-    const refusal = end.kind === 'late' ? { code: 0, words: 'timed out' } : end.value?.refusal;
-    if (refusal === undefined) return { ok: false, failure: (await death()) ?? NO_MASTER };
-    const reason = refusal.code === PROHIBITED ? 'administratively prohibited' : refusal.words;
-    return { ok: false, failure: forwardFailure(to, sanitiseLine(reason, 200)) };
+    if (result.kind === 'aborted') return { ok: false, failure: CANCELLED };
+    const refusal = result.kind === 'late' ? { code: 0, description: 'timed out' } : result.value?.refusal;
+    if (refusal === undefined) return { ok: false, failure: (await masterFailure()) ?? NO_MASTER };
+    const reason = refusal.code === PROHIBITED ? 'administratively prohibited' : refusal.description;
+    return { ok: false, failure: forwardFailure(destination, sanitiseLine(reason, 200)) };
   };
 
-  const forwardByClient: Link['forward'] = async (to, signal) => {
+  const forwardByClient: Link['forward'] = async (destination, signal) => {
     if (!hasSocket()) return { ok: false, failure: NO_MASTER };
-    const started = await startForward(endpoint, to, signal);
-    if ('socket' in started) return { ok: true, socket: started.socket };
+    const client = await startForward(endpoint, destination, signal);
+    if ('socket' in client) return { ok: true, socket: client.socket };
     if (signal.aborted) return { ok: false, failure: CANCELLED };
-    if ('unstarted' in started) return { ok: false, failure: noClient(started.unstarted) };
-    const isRefused = /Session open refused by peer/u.test(started.stderr);
-    if (isRefused) return { ok: false, failure: forwardFailure(to, master.openFailure()) };
-    return { ok: false, failure: (await death()) ?? NO_MASTER };
+    if ('unstarted' in client) return { ok: false, failure: noClient(client.unstarted) };
+    const isRefused = /Session open refused by peer/u.test(client.stderr);
+    if (isRefused) return { ok: false, failure: forwardFailure(destination, master.openFailure()) };
+    return { ok: false, failure: (await masterFailure()) ?? NO_MASTER };
+  };
+
+  /** Uses a separate ssh client only where it is needed; forward.ts explains when. */
+  const forward = async (destination: Destination, signal: AbortSignal): Promise<Forwarded> => {
+    const key = `${destination.host} ${destination.port}`;
+    const needsClient = destination.needsSocket || (failingDestinations.has(key) && hasSocket());
+    const openForward = needsClient ? forwardByClient : forwardByChannel;
+    const forwarded = await openForward(destination, signal);
+    if (forwarded.ok) failingDestinations.delete(key);
+    else failingDestinations.add(key);
+    return forwarded;
+  };
+
+  const open = async (command: readonly string[], purpose: Use = 'view'): Promise<Opened> => {
+    if (sessionLimit.isClosedTo(purpose)) return { ok: false, failure: FEW_SESSIONS };
+    const { line, input } = await adaptToLoginShell(remoteCommand(command));
+    const session = startLongRunning(line, purpose);
+    const stderr = keepStderr(session);
+    session.stdin.write(input);
+    const ended = session.ended.then(async ({ exitCode, reason }): Promise<OpenEnd> => {
+      if (closing.aborted) return { kind: 'failed', failure: CLOSING };
+      if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr: stderr() };
+      const wasRefused = reason !== '';
+      if (wasRefused) sessionLimit.refused(purpose);
+      else if (await masterFailure()) return { kind: 'failed', failure: CUT_OFF };
+      if (sessionLimit.isClosedTo(purpose)) return { kind: 'failed', failure: FEW_SESSIONS };
+      return { kind: 'failed', failure: wasRefused ? NO_SESSION : CANCELLED };
+    });
+    return { ok: true, command: { ...session, ended } };
   };
 
   return {
@@ -160,42 +196,19 @@ export const createConnection = ({ master, endpoint, clock, closing }: Connectio
     endpoint,
     sessionLimit,
     start,
-    carry,
+    carry: adaptToLoginShell,
     /** sshd has refused a session. */
     hasFewSessions: () => hasFewSessions,
     /** True if the connection should be replaced: too many channels were refused, or its socket was removed. */
     isWorn: () => mux.refusals() > REFUSALS_MAX || !hasSocket(),
-    runShared: createSharedShell((line) => startFor(line, 'shared')),
-    open: async (command: readonly string[], use: Use = 'view'): Promise<Opened> => {
-      if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
-      const { line, input } = await carry(remoteCommand(command));
-      const started = startFor(line, use);
-      const stderr = keepStderr(started);
-      started.stdin.write(input);
-      const ended = started.ended.then(async ({ exitCode, reason }): Promise<OpenEnd> => {
-        if (closing.aborted) return { kind: 'failed', failure: CLOSING };
-        if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr: stderr() };
-        if (reason !== '') sessionLimit.refused(use);
-        else if (await death()) return { kind: 'failed', failure: CUT_OFF };
-        if (sessionLimit.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
-        return { kind: 'failed', failure: reason === '' ? CANCELLED : NO_SESSION };
-      });
-      return { ok: true, command: { ...started, ended } };
-    },
+    runShared: createSharedShell((line) => startLongRunning(line, 'shared')),
+    open,
     shell: (): ShellRoute =>
       hasSocket()
-        ? { ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: death }
+        ? { ok: true, words: ['ssh', ...sshArgv(endpoint, { kind: 'shell' })], lost: masterFailure }
         : { ok: false, reason: 'the socket of its ssh connection was removed' },
-    forward: async (to: Destination, signal: AbortSignal): Promise<Forwarded> => {
-      const key = `${to.host} ${to.port}`;
-      const needsClient = to.needsSocket || (failing.has(key) && hasSocket());
-      const forward = needsClient ? forwardByClient : forwardByChannel;
-      const forwarded = await forward(to, signal);
-      if (forwarded.ok) failing.delete(key);
-      else failing.add(key);
-      return forwarded;
-    },
-    death,
+    forward,
+    death: masterFailure,
     /** Ends the master, and with it all commands; `ended` then resolves with `failure`. */
     close: async (failure: SshFailure): Promise<void> => {
       master.kill(failure);

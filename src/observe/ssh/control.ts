@@ -27,7 +27,7 @@ import { waitAtMost } from './wait.ts';
 const MAX_CHANNELS = 4;
 
 /** With the default `MaxStartups 10:30:100`, a bastion starts to drop connections beyond ten at once. */
-const COLD_CONNECTS = 8;
+const MAX_PARALLEL_CONNECTS = 8;
 /**
  * The path of a Unix socket is limited to 104 bytes on some systems, and ssh first binds a temporary name that is 17
  * bytes longer.
@@ -95,7 +95,7 @@ export type Links = {
    */
   readonly connectAll: (afterMs: number) => void;
   /** Retries the logins that need the operator. ssh prompts on the terminal, only once for a shared jump host. */
-  readonly logIn: (person: Person) => Promise<void>;
+  readonly logIn: (operator: Person) => Promise<void>;
   /** Tests a login over a separate connection with the same route, without prompts. See login-test.ts. */
   readonly testLogin: (node: NodeName, signal: AbortSignal) => Promise<LoginResult>;
   /**
@@ -115,15 +115,16 @@ const noSocket = (detail: string): SshFailure => ({
   remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
 });
 
-/** Creates one link per node. Nothing connects before the first command or the preflight. */
+/** Creates one connection per node. Nothing connects before the first command or the preflight. */
 export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOptions): Links => {
-  const connectQueue = new PQueue({ concurrency: COLD_CONNECTS });
+  const connectQueue = new PQueue({ concurrency: MAX_PARALLEL_CONNECTS });
   const limit: LoginDeps['limit'] = (start, isHostUp, isAlone) => {
-    if (isAlone || connectQueue.pending === 0) connectQueue.concurrency = isAlone ? 1 : COLD_CONNECTS;
+    if (isAlone || connectQueue.pending === 0) connectQueue.concurrency = isAlone ? 1 : MAX_PARALLEL_CONNECTS;
     void connectQueue.add(start, { priority: isHostUp ? 1 : 0 });
   };
   let directory: string | undefined;
   const closing = new AbortController();
+  /** Logins wait for this promise, so that the first checks get a head start. */
   let headStart: Promise<unknown> | undefined;
   let stopGuard = (): void => {};
 
@@ -138,10 +139,13 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     return join(directory, String(index));
   };
 
-  let isOld: Promise<boolean> | undefined;
+  let oldClientCheck: Promise<boolean> | undefined;
   /** Counts the logins, so that each has its own socket path: one that is closing may still use its old one. */
   let loginCount = 0;
-  const endpointFor = ({ options = [], ...to }: Destination): (() => Promise<SshEndpoint | SshFailure>) => {
+  const endpointFor = ({
+    options = [],
+    ...destination
+  }: Destination): (() => Promise<SshEndpoint | SshFailure>) => {
     const index = loginCount;
     loginCount += 1;
     return async () => {
@@ -149,13 +153,13 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
         const controlPath = socketPath(index);
         if (Buffer.byteLength(controlPath) > CONTROL_PATH_BYTES)
           return noSocket(`the path of the ssh socket is too long: ${controlPath}`);
-        isOld ??= isOldClient(clock);
+        oldClientCheck ??= isOldClient(clock);
         return {
-          ...to,
+          ...destination,
           options,
           connectTimeoutMs: ssh.connectTimeoutMs,
           controlPath,
-          isOldClient: await isOld,
+          isOldClient: await oldClientCheck,
         };
       } catch (error) {
         return noSocket(sanitiseLine(`no place for the ssh sockets: ${String(error)}`, 200));
@@ -164,60 +168,67 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
   };
   const jumps = createJumps({ endpointFor, clock });
 
-  const links = new Map<NodeName, ManagedLink>();
-  /** The links to the host that the console runs on. */
-  const locals = new Map<NodeName, LocalLink>();
-  const linkOf = (name: NodeName): LocalLink | undefined => links.get(name) ?? locals.get(name);
+  const remoteConnections = new Map<NodeName, ManagedLink>();
+  /** The connections to the host that the console runs on. */
+  const localConnections = new Map<NodeName, LocalLink>();
+  const connectionOf = (name: NodeName): LocalLink | undefined =>
+    remoteConnections.get(name) ?? localConnections.get(name);
+  /** The ssh target and options of each node, by which `update` detects a changed route. */
   const targets = new Map<NodeName, string>();
-  const leaving = new Set<Promise<unknown>>();
+  const pendingCloses = new Set<Promise<unknown>>();
   const endpoints = new WeakMap<ManagedLink, LoginDeps['endpoint']>();
 
   const add = ({ name, target, options = [] }: LinkNode): void => {
     targets.set(name, `${target} ${options}`);
     if (target === THIS_HOST) {
       const local = createLocalLink(name, ssh.maxChannels ?? MAX_CHANNELS, clock);
-      locals.set(name, local);
+      localConnections.set(name, local);
       // Deferred, because `createLinks` has not returned to its caller yet.
       queueMicrotask(() => onState(name, local.state()));
       return;
     }
-    const to = { target, configFile: ssh.configFile, user: ssh.user, options: [...options, ...ssh.options] };
-    const direct = endpointFor(to);
+    const destination = {
+      target,
+      configFile: ssh.configFile,
+      user: ssh.user,
+      options: [...options, ...ssh.options],
+    };
+    const directEndpoint = endpointFor(destination);
     const endpoint: LoginDeps['endpoint'] = async (signal, onWaiting) => {
       await headStart;
       if (closing.signal.aborted) return CLOSING;
-      const found = await direct();
-      return 'remedy' in found ? found : jumps.route(link.login, found, signal, onWaiting);
+      const resolved = await directEndpoint();
+      return 'remedy' in resolved ? resolved : jumps.route(connection.login, resolved, signal, onWaiting);
     };
-    const link: ManagedLink = createLink({
+    const connection: ManagedLink = createLink({
       node: name,
       endpoint,
-      isIndirect: (signal) => isIndirect(to, clock, signal),
+      isIndirect: (signal) => isIndirect(destination, clock, signal),
       maxChannels: ssh.maxChannels ?? MAX_CHANNELS,
       limit,
       isOneAtATime: () => connectQueue.concurrency === 1,
       clock,
       // State changes of a removed node are ignored.
       onState: (state) => {
-        if (links.get(name) === link) onState(name, state);
+        if (remoteConnections.get(name) === connection) onState(name, state);
       },
     });
-    endpoints.set(link, endpoint);
-    links.set(name, link);
+    endpoints.set(connection, endpoint);
+    remoteConnections.set(name, connection);
   };
   const remove = (name: NodeName): void => {
-    const link = linkOf(name);
-    links.delete(name);
-    locals.delete(name);
+    const connection = connectionOf(name);
+    remoteConnections.delete(name);
+    localConnections.delete(name);
     targets.delete(name);
-    if (link === undefined) return;
-    const closed: Promise<unknown> = link.close().finally(() => leaving.delete(closed));
-    leaving.add(closed);
+    if (connection === undefined) return;
+    const closed: Promise<unknown> = connection.close().finally(() => pendingCloses.delete(closed));
+    pendingCloses.add(closed);
   };
   for (const node of nodes) add(node);
 
   const logins = (): readonly Login[] => [
-    ...[...links.values()].map(({ login }) => login),
+    ...[...remoteConnections.values()].map(({ login }) => login),
     ...jumps.logins(),
   ];
 
@@ -234,71 +245,88 @@ export const createLinks = ({ nodes, ssh, runtimeDir, clock, onState }: LinksOpt
     await work().finally(() => signal?.removeEventListener('abort', interrupt));
   };
 
-  const ask = (person: Person, isWanted: typeof needsPerson): Promise<void> =>
+  const promptOperator = (operator: Person, isWanted: typeof needsPerson): Promise<void> =>
     askAll(
-      [...links].map(([name, { login }]) => ({ name, login })),
+      [...remoteConnections].map(([name, { login }]) => ({ name, login })),
       jumps.before,
-      person,
+      operator,
       isWanted,
     );
 
   const states = (): ReadonlyMap<NodeName, LinkState> =>
-    new Map([...links, ...locals].map(([name, link]) => [name, link.state()]));
+    new Map(
+      [...remoteConnections, ...localConnections].map(([name, connection]) => [name, connection.state()]),
+    );
 
   return {
-    link: linkOf,
+    link: connectionOf,
     shell: (node) =>
-      linkOf(node)?.shell() ?? { ok: false, reason: 'it has no ssh name in the configuration' },
+      connectionOf(node)?.shell() ?? { ok: false, reason: 'it has no ssh name in the configuration' },
     states,
     hasGivenUp: () =>
-      links.size > 0 && locals.size === 0 && logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
+      remoteConnections.size > 0 &&
+      localConnections.size === 0 &&
+      logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
     preflight: async ({ interactive, write, timeoutMs, signal }) => {
       await untilAborted(signal, async () => {
         const ready = ({ login }: ManagedLink) =>
           timeoutMs ? waitAtMost(login.ready(), timeoutMs, signal) : login.readyWithin(PREFLIGHT_MS, signal);
-        await Promise.all([...links.values()].map(ready));
-        if (interactive) await ask({ onLine: write, signal }, needsPerson);
+        await Promise.all([...remoteConnections.values()].map(ready));
+        if (interactive) await promptOperator({ onLine: write, signal }, needsPerson);
       });
       return states();
     },
     needsPrompt: async (timeoutMs, signal) => {
-      const isSmall = links.size <= SMALL_CLUSTER;
-      const sample = [0, Math.floor(links.size / 2), links.size - 1];
-      const tried = [...links.values()].filter((_, index) => isSmall || sample.includes(index));
+      const isSmall = remoteConnections.size <= SMALL_CLUSTER;
+      const sampleIndexes = [0, Math.floor(remoteConnections.size / 2), remoteConnections.size - 1];
+      const sampledConnections = [...remoteConnections.values()].filter(
+        (_, index) => isSmall || sampleIndexes.includes(index),
+      );
       const firstLogin = Promise.withResolvers<void>();
-      const all = Promise.all(tried.map(async ({ login }) => (await login.ready()) ?? firstLogin.resolve()));
-      const first = await waitAtMost(Promise.race([all, firstLogin.promise]), timeoutMs, signal);
-      if (isSmall && first.kind === 'value') await waitAtMost(all, OTHER_LOGINS_MS, signal);
-      const isUndecided = !isSmall && tried.every(({ login }) => login.connection() === undefined);
+      const allLogins = Promise.all(
+        sampledConnections.map(async ({ login }) => {
+          const failure = await login.ready();
+          if (failure === undefined) firstLogin.resolve();
+        }),
+      );
+      const firstOutcome = await waitAtMost(Promise.race([allLogins, firstLogin.promise]), timeoutMs, signal);
+      if (isSmall && firstOutcome.kind === 'value') await waitAtMost(allLogins, OTHER_LOGINS_MS, signal);
+      const isUndecided =
+        !isSmall && sampledConnections.every(({ login }) => login.connection() === undefined);
       return isUndecided || logins().some((login) => needsPerson(login.state()));
     },
     connectAll: (afterMs) => {
       if (afterMs > 0) headStart = waitAtMost(new Promise(() => {}), afterMs, closing.signal, clock);
-      for (const { login } of links.values()) void login.ready();
+      for (const { login } of remoteConnections.values()) void login.ready();
     },
-    logIn: (person) => untilAborted(person.signal, () => ask(person, canLogInAgain)),
+    logIn: (operator) => untilAborted(operator.signal, () => promptOperator(operator, canLogInAgain)),
     testLogin: async (node, signal) => {
-      const link = links.get(node);
-      const endpoint = (await (link && endpoints.get(link))?.(signal)) ?? NO_MASTER;
+      const connection = remoteConnections.get(node);
+      const resolveEndpoint = connection && endpoints.get(connection);
+      const endpoint = (await resolveEndpoint?.(signal)) ?? NO_MASTER;
       return 'remedy' in endpoint
         ? { failure: endpoint, isAuthenticated: false, durationMs: 0 }
         : testLogin(endpoint, clock, signal);
     },
-    update: (wanted) => {
+    update: (wantedNodes) => {
       for (const [name, target] of [...targets]) {
-        if (!wanted.some((node) => node.name === name && `${node.target} ${node.options ?? []}` === target))
+        if (
+          !wantedNodes.some((node) => node.name === name && `${node.target} ${node.options ?? []}` === target)
+        )
           remove(name);
       }
-      for (const node of wanted) if (!targets.has(node.name)) add(node);
+      for (const node of wantedNodes) if (!targets.has(node.name)) add(node);
     },
-    noteResponse: (node) => links.get(node)?.login.noteResponse(),
+    noteResponse: (node) => remoteConnections.get(node)?.login.noteResponse(),
     close: async () => {
       closing.abort();
       // Does not wait for a client that ignores TERM and is killed a little later.
       await waitAtMost(
         Promise.all([
-          ...leaving,
-          ...[...links.values(), ...locals.values(), ...jumps.logins()].map((one) => one.close()),
+          ...pendingCloses,
+          ...[...remoteConnections.values(), ...localConnections.values(), ...jumps.logins()].map((one) =>
+            one.close(),
+          ),
         ]),
         CLOSE_MS,
       );

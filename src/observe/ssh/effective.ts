@@ -46,7 +46,12 @@ export type Effective =
 /** The ProxyCommand of SSSD only looks up host keys in a directory server, and then connects directly. */
 const DIRECT_PROXY = /(?:^|\/)sss_ssh_knownhostsproxy\b/u;
 
-export const effectiveArgv = (to: Destination): string[] => [...destinationArgv(to), '-G', '--', to.target];
+export const effectiveArgv = (destination: Destination): string[] => [
+  ...destinationArgv(destination),
+  '-G',
+  '--',
+  destination.target,
+];
 
 /** ssh looks for the certificate of `id_ed25519` in `id_ed25519-cert.pub`. */
 const certificateFilesOf = (stdout: string): readonly string[] =>
@@ -56,22 +61,24 @@ const certificateFilesOf = (stdout: string): readonly string[] =>
 
 const environmentOf = (stdout: string): EffectiveSsh['environment'] => {
   const patterns = [...stdout.matchAll(/^sendenv (.+)$/gmu)].map(([, pattern = '']) => pattern);
-  const sent = Object.entries(process.env).filter(([name]) => patterns.some((one) => matchesGlob(name, one)));
-  const set = [...stdout.matchAll(/^setenv ([^=\n]+)=(.*)$/gmu)].map(([, name, value]) => [name, value]);
-  return Object.fromEntries([...sent, ...set]);
+  const sendEnv = Object.entries(process.env).filter(([name]) =>
+    patterns.some((pattern) => matchesGlob(name, pattern)),
+  );
+  const setEnv = [...stdout.matchAll(/^setenv ([^=\n]+)=(.*)$/gmu)].map(([, name, value]) => [name, value]);
+  return Object.fromEntries([...sendEnv, ...setEnv]);
 };
 
 /** Parses the output of `ssh -G`; undefined when it is not valid. */
 export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
-  const output = new Map(
+  const settings = new Map(
     stdout.split('\n').flatMap((line) => {
       const [, key = '', value = ''] = /^([a-z]+) (.+)$/u.exec(line) ?? [];
       return key === '' ? [] : [[key, value] as const];
     }),
   );
   const value = (key: string): string | undefined => {
-    const found = output.get(key);
-    return found === undefined || found === 'none' ? undefined : sanitiseLine(found, 400);
+    const text = settings.get(key);
+    return text === undefined || text === 'none' ? undefined : sanitiseLine(text, 400);
   };
   const hostName = value('hostname');
   const proxy = /^proxycommand (?!none$)(.+)$/mu.exec(stdout)?.[1];
@@ -106,8 +113,8 @@ export const isIndirect = async (
   return effective.ok && (effective.ssh.jump !== undefined || effective.ssh.proxied);
 };
 
-/** The most queries that one shell runs. Fewer than `least` are not worth the shell. */
-const BATCH = { least: 10, most: 25 };
+/** The most queries that one shell runs. Fewer than `min` are not worth the shell. */
+const BATCH = { min: 10, max: 25 };
 const END_OF_OUTPUT = 'plasmatop:end';
 
 let openBatch:
@@ -119,13 +126,16 @@ const runBatch = async (destinations: readonly Destination[], clock: Clock): Pro
   // All queries of this turn of the event loop join the batch.
   await setImmediate();
   if (openBatch?.destinations === destinations) openBatch = undefined;
-  if (destinations.length < BATCH.least) return [];
+  if (destinations.length < BATCH.min) return [];
   const input = destinations
-    .map((to) => `${remoteCommand(['ssh', ...effectiveArgv(to)])} </dev/null; echo ${END_OF_OUTPUT}\n`)
+    .map(
+      (destination) =>
+        `${remoteCommand(['ssh', ...effectiveArgv(destination)])} </dev/null; echo ${END_OF_OUTPUT}\n`,
+    )
     .join('');
   const { stdout } = await runProcess('sh', [], {
     ...LIMITS,
-    maxBytes: BATCH.most * LIMITS.maxBytes,
+    maxBytes: BATCH.max * LIMITS.maxBytes,
     clock,
     input,
   });
@@ -134,11 +144,12 @@ const runBatch = async (destinations: readonly Destination[], clock: Clock): Pro
 
 /** A shell starts a process much faster than this large process does, and without blocking it. */
 const queryInBatch = async (destination: Destination, clock: Clock): Promise<EffectiveSsh | undefined> => {
-  if (openBatch === undefined || openBatch.destinations.length === BATCH.most) {
+  if (openBatch === undefined || openBatch.destinations.length === BATCH.max) {
     const destinations: Destination[] = [];
     openBatch = { destinations, outputs: runBatch(destinations, clock).catch(() => []) };
   }
-  const index = openBatch.destinations.push(destination) - 1;
+  const index = openBatch.destinations.length;
+  openBatch.destinations.push(destination);
   return parseEffective((await openBatch.outputs)[index] ?? '');
 };
 
@@ -151,20 +162,25 @@ export const effectiveSsh = async (
   const batched = await waitAtMost(queryInBatch(destination, clock), LIMITS.timeoutMs, signal);
   if (batched.kind === 'aborted') return { ok: false, reason: CANCELLED.detail, failure: CANCELLED };
   if (batched.kind === 'value' && batched.value) return { ok: true, ssh: batched.value };
-  const ran = await runProcess('ssh', effectiveArgv(destination), { ...LIMITS, clock, signal });
-  const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
+  const result = await runProcess('ssh', effectiveArgv(destination), { ...LIMITS, clock, signal });
+  const ssh = result.exitCode === 0 ? parseEffective(result.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };
-  const output = ran.stderr.trim().split('\n').at(-1) ?? '';
-  const reason = sanitiseLine(output || ran.reason || 'ssh -G printed nothing', 200);
-  const failure = ran.end === 'not-started' ? noClient(reason) : classifyConnection(ran.stderr || reason);
+  const lastError = result.stderr.trim().split('\n').at(-1) ?? '';
+  const reason = sanitiseLine(lastError || result.reason || 'ssh -G printed nothing', 200);
+  const failure =
+    result.end === 'not-started' ? noClient(reason) : classifyConnection(result.stderr || reason);
   return { ok: false, reason, failure };
 };
 
 /** Whether the operator already has a ControlMaster for the destination (`ssh -O check`). Never rejects. */
-export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortSignal): Promise<boolean> => {
-  const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
-  const ran = await runProcess('ssh', argv, { ...LIMITS, clock, signal });
-  return ran.exitCode === 0;
+export const hasOwnMaster = async (
+  destination: Destination,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const argv = [...destinationArgv(destination), '-O', 'check', '--', destination.target];
+  const result = await runProcess('ssh', argv, { ...LIMITS, clock, signal });
+  return result.exitCode === 0;
 };
 
 /** True when the client refuses the settings that OpenSSH 8.7 has added. Never rejects. */

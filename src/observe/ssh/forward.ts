@@ -24,9 +24,9 @@ export type Forwarded =
 /** Connects both stdin and stdout of ssh to descriptor 3, so that the caller gets a single duplex socket. */
 const SCRIPT = 'exec ssh "$@" <&3 >&3 3>&-';
 /** Logged by the client when the port on the node has accepted. */
-const ACCEPTED = 'master session id: ';
+const ACCEPTED_MESSAGE = 'master session id: ';
 
-type Started =
+type ForwardStart =
   | { readonly socket: Socket }
   /** The client exited. `unstarted` holds the error if it could not be spawned. */
   | { readonly stderr: string }
@@ -37,7 +37,7 @@ export const startForward = async (
   endpoint: SshEndpoint,
   { host, port }: Destination,
   signal: AbortSignal,
-): Promise<Started> => {
+): Promise<ForwardStart> => {
   const argv = sshArgv(endpoint, { kind: 'forward', to: hostPort(host, port) });
   const spawned = tryRead(() =>
     spawn('sh', ['-c', SCRIPT, 'sh', ...argv], {
@@ -49,7 +49,7 @@ export const startForward = async (
   // `spawn` reports most errors as events, but throws when memory is short.
   if (!spawned.ok) return { unstarted: spawned.why };
   const child = spawned.value;
-  const { promise, resolve } = Promise.withResolvers<Started>();
+  const { promise, resolve } = Promise.withResolvers<ForwardStart>();
   child.on('error', ({ message }) => resolve({ unstarted: message }));
   // When file descriptors run out, `stdio` is undefined despite its type.
   const socket = (child.stdio as typeof child.stdio | undefined)?.[3] as Socket | undefined;
@@ -61,7 +61,7 @@ export const startForward = async (
   let stderr = '';
   child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
     stderr = (stderr + chunk).slice(-STDERR_KEPT_CHARS);
-    if (stderr.includes(ACCEPTED)) resolve({ socket });
+    if (stderr.includes(ACCEPTED_MESSAGE)) resolve({ socket });
   });
   child.on('close', () => resolve({ stderr }));
   signal.addEventListener('abort', close, { once: true });

@@ -32,27 +32,43 @@ const PLAIN_RELAY =
   /^(?:exec )?(?:\/[\w/.-]{0,200}\/)?(?:nc|ncat|netcat|socat|connect|corkscrew|ssh) [^;&|`$]*$/u;
 
 /** An argument that neither ssh nor a shell would expand. */
-const PLAIN = /^[\w@/.~][\w@/.:,=+-]*$/u;
-const TO_THE_HOST = /^(["']?)(?:%h|\[%h\]):%p\1$/u;
-const OPTION_OF: Readonly<Record<string, string>> = { '-p': 'Port=', '-i': 'IdentityFile=', '-o': '' };
+const LITERAL_ARGUMENT = /^[\w@/.~][\w@/.:,=+-]*$/u;
+const HOST_AND_PORT_TOKENS = /^(["']?)(?:%h|\[%h\]):%p\1$/u;
+const OPTION_BY_FLAG: Readonly<Record<string, string>> = { '-p': 'Port=', '-i': 'IdentityFile=', '-o': '' };
+
+const FLAGS_WITHOUT_VALUE = /^-[qAaxT]+$/u;
+
+type SshArgument = { readonly flag: string; readonly value: string };
+
+/** Pairs each flag of ssh with its value, and drops those that take none. The host gets the pseudo flag `target`. */
+const parseSshArguments = (args: readonly string[]): readonly SshArgument[] => {
+  const remaining = [...args];
+  const parsed: SshArgument[] = [];
+  for (let arg = remaining.shift(); arg !== undefined; arg = remaining.shift()) {
+    if (FLAGS_WITHOUT_VALUE.test(arg)) continue;
+    if (arg.startsWith('-')) parsed.push({ flag: arg, value: remaining.shift() ?? '' });
+    else parsed.push({ flag: 'target', value: arg });
+  }
+  return parsed;
+};
 
 /** Parses a ProxyCommand such as `ssh -W %h:%p bastion`, which equals a ProxyJump; undefined for other commands. */
 export const hopOfCommand = (command: string): Destination | undefined => {
   const [program, ...args] = command.split(/\s+/u);
   if (program !== 'ssh' && program !== '/usr/bin/ssh') return undefined;
   const options: string[] = [];
-  const given = new Map<string, string>();
-  for (let arg = args.shift(); arg !== undefined; arg = args.shift()) {
-    if (/^-[qAaxT]+$/u.test(arg)) continue;
-    const [flag, value = ''] = arg.startsWith('-') ? [arg, args.shift()] : ['target', arg];
-    if (!(flag === '-W' ? TO_THE_HOST : PLAIN).test(value) || given.has(flag)) return undefined;
-    if (flag in OPTION_OF) options.push(`${OPTION_OF[flag]}${value}`);
-    else if (['target', '-W', '-l', '-F'].includes(flag) && !value.startsWith('~')) given.set(flag, value);
+  const valueByFlag = new Map<string, string>();
+  for (const { flag, value } of parseSshArguments(args)) {
+    const allowedValue = flag === '-W' ? HOST_AND_PORT_TOKENS : LITERAL_ARGUMENT;
+    if (!allowedValue.test(value) || valueByFlag.has(flag)) return undefined;
+    if (flag in OPTION_BY_FLAG) options.push(`${OPTION_BY_FLAG[flag]}${value}`);
+    else if (['target', '-W', '-l', '-F'].includes(flag) && !value.startsWith('~'))
+      valueByFlag.set(flag, value);
     else return undefined;
   }
-  const target = given.get('target');
-  if (target === undefined || !given.has('-W')) return undefined;
-  return { target, configFile: given.get('-F'), user: given.get('-l'), options };
+  const target = valueByFlag.get('target');
+  if (target === undefined || !valueByFlag.has('-W')) return undefined;
+  return { target, configFile: valueByFlag.get('-F'), user: valueByFlag.get('-l'), options };
 };
 
 /**
@@ -77,7 +93,7 @@ export type Jump = { readonly name: string; readonly login: Login };
 
 export type JumpsOptions = {
   /** Returns the function that gives the settings of a new login, with a socket of its own. */
-  readonly endpointFor: (to: Destination) => () => Promise<SshEndpoint | SshFailure>;
+  readonly endpointFor: (destination: Destination) => () => Promise<SshEndpoint | SshFailure>;
   readonly clock: Clock;
 };
 
@@ -104,67 +120,136 @@ const NO_ASKPASS: SshFailure = {
 };
 
 /** Installs the askpass stub. Undefined if the stub cannot be run, because ssh would then send an empty password. */
-const withoutPrompts = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
-  const askpass = `${to.controlPath}.ask`;
+const withoutPrompts = async (endpoint: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
+  const askpass = `${endpoint.controlPath}.ask`;
   try {
     await writeFile(askpass, ASKPASS_STUB, { mode: 0o700 });
     await access(askpass, constants.X_OK);
   } catch {
     return undefined;
   }
-  return { ...to, unattended: { askpass, proxyCommand: inBatchMode(command) } };
+  return { ...endpoint, unattended: { askpass, proxyCommand: inBatchMode(command) } };
 };
 
+/** Adds the settings of ssh_config to an endpoint. A tunnel is a ProxyCommand that is not recognised as a jump host. */
+const withSshConfig = (
+  endpoint: SshEndpoint,
+  config: EffectiveSsh,
+  hop: Destination | undefined,
+): SshEndpoint => {
+  const hasTunnel = config.proxied && hop === undefined;
+  const connectTimeoutMs =
+    config.connectTimeoutMs ?? Math.max(endpoint.connectTimeoutMs, hasTunnel ? TUNNEL_MS : 0);
+  return {
+    ...endpoint,
+    environment: config.environment,
+    connectTimeoutMs,
+    hasTunnel,
+    isPlainRelay: PLAIN_RELAY.test(config.proxyCommand ?? ''),
+    isSlow: hasTunnel || connectTimeoutMs > endpoint.connectTimeoutMs,
+  };
+};
+
+const routeWithoutJump = async (
+  endpoint: SshEndpoint,
+  { proxyCommand, proxied }: EffectiveSsh,
+): Promise<SshEndpoint | SshFailure> => {
+  if (proxyCommand === undefined) return endpoint;
+  // The ProxyCommand of SSSD never prompts, so it works without the stub.
+  return (await withoutPrompts(endpoint, proxyCommand)) ?? (proxied ? NO_ASKPASS : endpoint);
+};
+
+type RouteRequest = {
+  readonly login: Login;
+  readonly endpoint: SshEndpoint;
+  readonly signal: AbortSignal;
+  readonly onWaiting: ((failure: SshFailure) => void) | undefined;
+};
+
+/** Creates the registry of jump hosts, which all nodes share. */
 export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   const jumps = new Map<string, Jump>();
-  const through = new WeakMap<Login, Jump>();
+  const jumpByLogin = new WeakMap<Login, Jump>();
   /** For each jump host, the callbacks for its next change of state. */
-  const waiting = new Map<Login, Set<() => void>>();
+  const stateListeners = new Map<Login, Set<() => void>>();
   /** For each jump host, the logins that failed because of it. They are retried when it is up. */
-  const held = new Map<Login, Set<Login>>();
+  const blockedLogins = new Map<Login, Set<Login>>();
 
   /** Returns the jump hosts that the last attempt of `login` used, the nearest first. */
-  const before = (login: Login): readonly Jump[] => {
-    const jump = through.get(login);
-    return jump === undefined ? [] : [...before(jump.login), jump];
+  const jumpsOf = (login: Login): readonly Jump[] => {
+    const jump = jumpByLogin.get(login);
+    return jump === undefined ? [] : [...jumpsOf(jump.login), jump];
   };
 
-  const open = (hop: Destination): Jump => {
+  const createJump = (hop: Destination): Jump => {
     const endpoint = endpointFor(hop);
     const login: Login = createLogin({
       endpoint: async (signal, onWaiting) => {
-        const to = await endpoint();
-        return 'remedy' in to ? to : route(login, to, signal, onWaiting);
+        const resolved = await endpoint();
+        return 'remedy' in resolved ? resolved : route(login, resolved, signal, onWaiting);
       },
       limit: (start) => void start(),
       clock,
       onState: ({ state }) => {
         if (state === 'connecting') return;
-        for (const wake of waiting.get(login) ?? []) wake();
+        for (const wake of stateListeners.get(login) ?? []) wake();
         if (state !== 'up') return;
         login.noteUse();
-        for (const behind of held.get(login) ?? []) void behind.connect();
-        held.delete(login);
+        for (const blockedLogin of blockedLogins.get(login) ?? []) void blockedLogin.connect();
+        blockedLogins.delete(login);
       },
     });
-    waiting.set(login, new Set());
+    stateListeners.set(login, new Set());
     return { name: hop.target, login };
   };
 
   /** Waits until a login has left `connecting`. Unlike `ready`, it returns while an approval is still pending. */
-  const settled = (login: Login, signal: AbortSignal): Promise<void> =>
+  const waitUntilSettled = (login: Login, signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const wake = (): void => {
-        waiting.get(login)?.delete(wake);
+        stateListeners.get(login)?.delete(wake);
         signal.removeEventListener('abort', wake);
         resolve();
       };
-      waiting.get(login)?.add(wake);
+      stateListeners.get(login)?.add(wake);
       signal.addEventListener('abort', wake);
       const { state } = login.state();
       if (state === 'none') void login.connect();
       else if (state !== 'connecting') wake();
     });
+
+  /** Routes through the operator's ControlMaster for `hop` if there is one, and otherwise through our shared login. */
+  const routeThroughJump = async (
+    hop: Destination,
+    { login, endpoint, signal, onWaiting }: RouteRequest,
+  ): Promise<SshEndpoint | SshFailure> => {
+    const key = JSON.stringify(hop);
+    const existingLogin = jumps.get(key)?.login;
+    if (existingLogin?.connection()?.isWorn()) existingLogin.renew(true);
+    if (existingLogin?.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
+      return { ...endpoint, proxy: { command: proxyThrough(hop) } };
+    if (signal.aborted) return CLOSING;
+    const jump = jumps.get(key) ?? createJump(hop);
+    jumps.set(key, jump);
+    if ([...jumpsOf(jump.login), jump].some((routeJump) => routeJump.login === login)) return LOOP;
+    jumpByLogin.set(login, jump);
+    await waitUntilSettled(jump.login, signal);
+    const problem = jump.login.problem();
+    if (problem?.kind === 'approval' && !signal.aborted) {
+      // This may be only a slow login after an ordinary banner with a link.
+      onWaiting?.(atJump(problem, jump.name));
+      await waitAtMost(jump.login.ready(), endpoint.connectTimeoutMs + LOGIN_GRACE_MS, signal);
+    }
+    if (signal.aborted) return CLOSING;
+    const connection = jump.login.connection();
+    if (connection !== undefined) {
+      const command = proxyThrough(hop, connection.endpoint.controlPath);
+      const proxy = { command, openFailure: connection.openFailure };
+      return { ...endpoint, proxy, isSlow: endpoint.isSlow || connection.endpoint.isSlow };
+    }
+    blockedLogins.set(jump.login, (blockedLogins.get(jump.login) ?? new Set<Login>()).add(login));
+    return atJump(jump.login.problem() ?? NO_MASTER, jump.name);
+  };
 
   /**
    * Adds the route from ssh_config to an endpoint of `login`, and waits for its jump host. `onWaiting` is called if the
@@ -172,54 +257,19 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
    */
   const route = async (
     login: Login,
-    given: SshEndpoint,
+    baseEndpoint: SshEndpoint,
     signal: AbortSignal,
-    onWaiting?: (why: SshFailure) => void,
+    onWaiting?: (failure: SshFailure) => void,
   ): Promise<SshEndpoint | SshFailure> => {
-    const effective = await effectiveSsh(given, clock, signal);
-    through.delete(login);
+    const effective = await effectiveSsh(baseEndpoint, clock, signal);
+    jumpByLogin.delete(login);
     // Do not try without the configuration: ssh might use a jump host that is not handled here.
     if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
-    const hop = hopOf(effective.ssh, given.configFile);
-    const { proxyCommand, proxied, environment } = effective.ssh;
-    const hasTunnel = proxied && hop === undefined;
-    const { connectTimeoutMs = Math.max(given.connectTimeoutMs, hasTunnel ? TUNNEL_MS : 0) } = effective.ssh;
-    const isSlow = hasTunnel || connectTimeoutMs > given.connectTimeoutMs;
-    const isPlainRelay = PLAIN_RELAY.test(proxyCommand ?? '');
-    const to = { ...given, environment, connectTimeoutMs, hasTunnel, isPlainRelay, isSlow };
-    if (hop === undefined) {
-      if (proxyCommand === undefined) return to;
-      // The ProxyCommand of SSSD never prompts, so it works without the stub.
-      return (await withoutPrompts(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
-    }
-
-    const key = JSON.stringify(hop);
-    const known = jumps.get(key)?.login;
-    if (known?.connection()?.isWorn()) known.renew(true);
-    if (known?.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
-      return { ...to, proxy: { command: proxyThrough(hop) } };
-    if (signal.aborted) return CLOSING;
-    const jump = jumps.get(key) ?? open(hop);
-    jumps.set(key, jump);
-    if ([...before(jump.login), jump].some((one) => one.login === login)) return LOOP;
-    through.set(login, jump);
-    await settled(jump.login, signal);
-    const problem = jump.login.problem();
-    if (problem?.kind === 'approval' && !signal.aborted) {
-      // This may be only a slow login after an ordinary banner with a link.
-      onWaiting?.(atJump(problem, jump.name));
-      await waitAtMost(jump.login.ready(), to.connectTimeoutMs + LOGIN_GRACE_MS, signal);
-    }
-    if (signal.aborted) return CLOSING;
-    const connection = jump.login.connection();
-    if (connection !== undefined) {
-      const command = proxyThrough(hop, connection.endpoint.controlPath);
-      const proxy = { command, openFailure: connection.openFailure };
-      return { ...to, proxy, isSlow: isSlow || connection.endpoint.isSlow };
-    }
-    held.set(jump.login, (held.get(jump.login) ?? new Set<Login>()).add(login));
-    return atJump(jump.login.problem() ?? NO_MASTER, jump.name);
+    const hop = hopOf(effective.ssh, baseEndpoint.configFile);
+    const endpoint = withSshConfig(baseEndpoint, effective.ssh, hop);
+    if (hop === undefined) return routeWithoutJump(endpoint, effective.ssh);
+    return routeThroughJump(hop, { login, endpoint, signal, onWaiting });
   };
 
-  return { route, before, logins: () => [...jumps.values()].map(({ login }) => login) };
+  return { route, before: jumpsOf, logins: () => [...jumps.values()].map(({ login }) => login) };
 };

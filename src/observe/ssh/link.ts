@@ -1,28 +1,31 @@
-/** Runs a limited number of commands over the login to one node. */
+/**
+ * Runs commands on one node over ssh, a limited number at a time. `login.ts` keeps the node connected, and this file
+ * adds the queue, the timeouts and the classification of each command's result.
+ */
 import PQueue from 'p-queue';
 import { debugNote } from '../../lib/debug-channel.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { SshFailure } from '../../model/observation.ts';
+import type { LinkState, SshFailure } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { expiredPassword } from './classify.ts';
 import { CANCELLED, CLOSING, type Connection, CUT_OFF, NO_MASTER, NO_SESSION } from './connection.ts';
 import { createLogin, type Login, type LoginDeps } from './login.ts';
-import { runToEnd } from './run.ts';
+import { type ProcessOptions, type ProcessResult, runToEnd } from './run.ts';
 import { createNoiseFilter } from './said.ts';
 import type { Link, RunOptions, RunResult, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** After this many commands in a row without an answer, the connection is closed. */
-const SILENCES_TO_END = 2;
+const MAX_SILENT_TIMEOUTS = 2;
 /** A command that was refused a session is not retried if less than this is left of its timeout. */
-const LEAST_MS = 500;
+const MIN_RETRY_MS = 500;
 const PROBE_MS = 5000;
 /** The marker at the end of a multi-part answer. */
-const END = 'plasmatop:end';
+const END_MARKER = 'plasmatop:end';
 export const DEFAULT_MAX_BYTES = 1024 * 1024;
 /** The debug log clips command lines to this length: the snapshot command is long and never changes. */
-const NOTED_CHARS = 500;
+const DEBUG_LINE_CHARS = 500;
 
 export type ManagedLink = Link & {
   /** The command for a login over the current connection. It uses one of the sessions that the node's sshd allows. */
@@ -38,24 +41,70 @@ export type LinkDeps = LoginDeps & {
 };
 
 /** Describes the result of a command for the debug log, without its output. */
-const endOf = (ran: RunResult): Readonly<Record<string, string | number | undefined>> => ({
-  ms: Math.round(ran.durationMs),
-  ...(ran.ok ? { exit: ran.exitCode } : { failure: ran.failure.kind, detail: ran.failure.detail }),
+const debugFields = (result: RunResult): Readonly<Record<string, string | number | undefined>> => ({
+  ms: Math.round(result.durationMs),
+  ...(result.ok
+    ? { exit: result.exitCode }
+    : { failure: result.failure.kind, detail: result.failure.detail }),
 });
 
+/** Returns the marker that the shell line prints last, if it has one. */
 export const lastLineOf = (line: string): string | undefined =>
-  line.endsWith(`echo ${END}`) ? END : undefined;
+  line.endsWith(`echo ${END_MARKER}`) ? END_MARKER : undefined;
 
 export const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(1))} s`;
 
+/** One attempt to run a shell line in a session of `connection`. */
+type Attempt = {
+  readonly connection: Connection;
+  readonly line: string;
+  readonly options: RunOptions;
+  /** Monotonic, ms. */
+  readonly startedAt: number;
+};
+
+/** Runs the line in a session of its own, instead of the shell that short commands share. */
+const runInNewSession = async (
+  { connection, line, options, startedAt }: Attempt,
+  limits: ProcessOptions,
+): Promise<ProcessResult> => {
+  const { timeoutMs, clock, signal } = limits;
+  // Half of the timeout is reserved for the command, whose result shows the output of a hanging login script.
+  const adaptation = await waitAtMost(connection.carry(line), timeoutMs / 2, signal);
+  const adapted = adaptation.kind === 'value' ? adaptation.value : { line, input: '' };
+  return runToEnd(connection.start(adapted.line), {
+    ...limits,
+    timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
+    endsWhenFull: options.endsWhenFull,
+    lastLine: lastLineOf(line),
+    input: `${adapted.input}${options.input ?? ''}`,
+  });
+};
+
+/** The failure of a command that waited for the login in vain. A login that awaits approval has reported its own. */
+const lateLoginFailure = (state: LinkState, timeoutMs: number): SshFailure => {
+  if (state.state === 'failed') return state.failure;
+  return {
+    kind: 'timeout',
+    detail: `not connected within ${seconds(timeoutMs)}`,
+    remedy: 'plasmatop is still trying; check the network between here and the node',
+  };
+};
+
+const queueTimeoutFailure = (maxChannels: number, timeoutMs: number): SshFailure => ({
+  kind: 'busy',
+  detail: `${maxChannels} commands are running already, none ended within ${seconds(timeoutMs)}`,
+  remedy: 'wait until one of these commands has ended',
+});
+
 export const createLink = (deps: LinkDeps): ManagedLink => {
   const { node, clock } = deps;
-  const channels = new PQueue({ concurrency: deps.maxChannels });
+  const commandQueue = new PQueue({ concurrency: deps.maxChannels });
   const closing = new AbortController();
   const withoutNoise = createNoiseFilter();
   let lastResponseMs = 0;
-  let silences = 0;
-  let indirect: Promise<boolean> | undefined;
+  let silentTimeouts = 0;
+  let cachedIsIndirect: Promise<boolean> | undefined;
   const login = createLogin({
     ...deps,
     onState: (state) => {
@@ -63,15 +112,15 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       debugNote(() => ({ what: 'ssh', node, state: state.state, kind, detail }));
       if (state.state === 'up') {
         // The ssh configuration may have changed since the last connection.
-        indirect = undefined;
-        silences = 0;
+        cachedIsIndirect = undefined;
+        silentTimeouts = 0;
       }
       deps.onState(state);
     },
   });
 
   /** True when no other command is running; called by a command as it ends. */
-  const isOnlyCommand = (): boolean => channels.pending <= 1;
+  const isOnlyCommand = (): boolean => commandQueue.pending <= 1;
 
   /** Confirms with a trivial command, because the message may come from another sshd that the command connected to. */
   const isPasswordExpired = async ({ start }: Connection): Promise<boolean> => {
@@ -79,83 +128,83 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     return expiredPassword((await runToEnd(start('true'), limits)).stderr) !== undefined;
   };
 
+  /** `sent` is true if the command may have reached the node. */
+  const failedResult = (failure: SshFailure, startedAt: number, { sent }: { readonly sent: boolean }) =>
+    ({ ok: false, failure, sent, durationMs: clock.monotonic() - startedAt }) as const;
+
+  /** Returns the failure for a closing console or an aborted `signal`; undefined if the command may go on. */
+  const cancellation = (signal: AbortSignal | undefined): SshFailure | undefined => {
+    if (closing.signal.aborted) return CLOSING;
+    return signal?.aborted ? CANCELLED : undefined;
+  };
+
+  const handleTimeout = (
+    { connection, options, startedAt }: Attempt,
+    { stdout }: ProcessResult,
+  ): RunResult => {
+    const failure: SshFailure = {
+      kind: 'timeout',
+      detail: `no answer in ${seconds(options.timeoutMs)}`,
+      remedy: 'the node or its network hangs: check its load and its network',
+    };
+    // Repeated timeouts without any output suggest a dead connection. One timeout is no proof, and closing the
+    // connection could interrupt a restart. So while other commands are running, ServerAliveInterval decides.
+    if (stdout === '' && lastResponseMs < startedAt && isOnlyCommand()) {
+      silentTimeouts += 1;
+      if (silentTimeouts >= MAX_SILENT_TIMEOUTS) connection.kill(failure);
+    }
+    return { ...failedResult(failure, startedAt, { sent: true }), printed: stdout };
+  };
+
+  const handleExit = async (
+    { connection, line, startedAt }: Attempt,
+    { exitCode, stdout, stderr, truncated, durationMs }: ProcessResult,
+  ): Promise<RunResult> => {
+    if (exitCode === undefined) {
+      // Wait for the master, so that the connection reports its failure before this command does.
+      await connection.death();
+      return failedResult(closing.signal.aborted ? CLOSING : CUT_OFF, startedAt, { sent: true });
+    }
+    const passwordFailure = exitCode === 1 ? expiredPassword(stderr) : undefined;
+    if (passwordFailure !== undefined && (await isPasswordExpired(connection))) {
+      // sshd notices a new password only at the next login.
+      connection.kill(passwordFailure);
+      return failedResult(passwordFailure, startedAt, { sent: false });
+    }
+    lastResponseMs = clock.monotonic();
+    silentTimeouts = 0;
+    login.noteUse();
+    return { ok: true, exitCode, stdout: withoutNoise(line, stdout), stderr, truncated, durationMs };
+  };
+
   const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
     const startedAt = clock.monotonic();
-    const failed = (failure: SshFailure, sent: boolean): RunResult & { readonly ok: false } => ({
-      ok: false,
-      failure,
-      sent,
-      durationMs: clock.monotonic() - startedAt,
-    });
     const connection = login.connection();
-    if (connection === undefined) return failed(NO_MASTER, false);
-    const { runShared, sessionLimit, carry } = connection;
-    const processOptions = {
+    if (connection === undefined) return failedResult(NO_MASTER, startedAt, { sent: false });
+    const attempt = { connection, line, options, startedAt };
+    const limits = {
+      timeoutMs,
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
       signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
     };
-    const canShare = options.isShared && deps.maxChannels > 1 && !sessionLimit.isClosedTo('shared');
-    const runAlone = async () => {
-      // Half of the timeout is reserved for the command, whose result shows the output of a hanging login script.
-      const known = await waitAtMost(carry(line), timeoutMs / 2, processOptions.signal);
-      const carried = known.kind === 'value' ? known.value : { line, input: '' };
-      return runToEnd(connection.start(carried.line), {
-        timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
-        endsWhenFull: options.endsWhenFull,
-        lastLine: lastLineOf(line),
-        ...processOptions,
-        input: `${carried.input}${options.input ?? ''}`,
-      });
-    };
-    const ran = (canShare && (await runShared(line, { timeoutMs, ...processOptions }))) || (await runAlone());
+    const canShare =
+      options.isShared && deps.maxChannels > 1 && !connection.sessionLimit.isClosedTo('shared');
+    const sharedResult = canShare ? await connection.runShared(line, limits) : undefined;
+    const result = sharedResult ?? (await runInNewSession(attempt, limits));
     if (isOnlyCommand()) void login.closeReplaced();
     if (login.connection()?.isWorn()) login.renew();
-    switch (ran.end) {
+    switch (result.end) {
       case 'cancelled':
-        return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);
+        return failedResult(closing.signal.aborted ? CLOSING : CANCELLED, startedAt, { sent: true });
       case 'not-started':
-        return failed(NO_SESSION, false);
-      case 'timeout': {
-        const failure: SshFailure = {
-          kind: 'timeout',
-          detail: `no answer in ${seconds(options.timeoutMs)}`,
-          remedy: 'the node or its network hangs: check its load and its network',
-        };
-        // Repeated timeouts without any output suggest a dead connection. One timeout is no proof, and closing the
-        // connection could interrupt a restart. So while other commands are running, ServerAliveInterval decides.
-        if (ran.stdout === '' && lastResponseMs < startedAt && isOnlyCommand()) {
-          silences += 1;
-          if (silences >= SILENCES_TO_END) connection.kill(failure);
-        }
-        return { ...failed(failure, true), printed: ran.stdout };
-      }
-      case 'exited': {
-        if (ran.exitCode === undefined) {
-          // Wait for the master, so that the link reports its failure before this command does.
-          await connection.death();
-          return failed(closing.signal.aborted ? CLOSING : CUT_OFF, true);
-        }
-        const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
-        if (expired !== undefined && (await isPasswordExpired(connection))) {
-          // sshd notices a new password only at the next login.
-          connection.kill(expired);
-          return failed(expired, false);
-        }
-        lastResponseMs = clock.monotonic();
-        silences = 0;
-        login.noteUse();
-        return {
-          ok: true,
-          exitCode: ran.exitCode,
-          stdout: withoutNoise(line, ran.stdout),
-          stderr: ran.stderr,
-          truncated: ran.truncated,
-          durationMs: ran.durationMs,
-        };
-      }
+        return failedResult(NO_SESSION, startedAt, { sent: false });
+      case 'timeout':
+        return handleTimeout(attempt, result);
+      case 'exited':
+        return handleExit(attempt, result);
       default:
-        return ran.end satisfies never;
+        return result.end satisfies never;
     }
   };
 
@@ -167,73 +216,58 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   ): Promise<RunResult> => {
     for (;;) {
       const sessionLimit = login.connection()?.sessionLimit;
-      const ran = await runOnce(line, remainingMs(), options);
-      debugNote(() => ({ what: 'command', node, line: line.slice(0, NOTED_CHARS), ...endOf(ran) }));
-      const isRefused = !ran.ok && ran.failure.kind === 'busy';
+      const result = await runOnce(line, remainingMs(), options);
+      debugNote(() => ({
+        what: 'command',
+        node,
+        line: line.slice(0, DEBUG_LINE_CHARS),
+        ...debugFields(result),
+      }));
+      const isRefused = !result.ok && result.failure.kind === 'busy';
       const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
-      if (!isRefused || isCancelled) return ran;
+      if (!isRefused || isCancelled) return result;
       sessionLimit?.refused();
       await sessionLimit?.free();
-      if (remainingMs() < LEAST_MS) return ran;
+      if (remainingMs() < MIN_RETRY_MS) return result;
     }
   };
 
   const runLine: Link['runLine'] = async (line, options) => {
     const { timeoutMs, signal } = options;
     const startedAt = clock.monotonic();
-    let startedServedAt = clock.served();
-    const remainingMs = (): number => Math.max(0, timeoutMs - (clock.served() - startedServedAt));
-    const unsent = (failure: SshFailure): RunResult => ({
-      ok: false,
-      failure,
-      sent: false,
-      durationMs: clock.monotonic() - startedAt,
-    });
-    if (closing.signal.aborted) return unsent(CLOSING);
-    if (signal?.aborted) return unsent(CANCELLED);
+    let startedActiveMs = clock.served();
+    const remainingMs = (): number => Math.max(0, timeoutMs - (clock.served() - startedActiveMs));
+    const unsent = (failure: SshFailure): RunResult => failedResult(failure, startedAt, { sent: false });
+    const earlyCancellation = cancellation(signal);
+    if (earlyCancellation !== undefined) return unsent(earlyCancellation);
 
     const wasUp = login.connection() !== undefined;
-    const up = await login.readyWithin(timeoutMs, signal);
-    if (!wasUp && login.isSlow()) startedServedAt = clock.served();
-    if (up.kind === 'aborted') return unsent(CANCELLED);
-    if (up.kind === 'late') {
-      const state = login.state();
-      // The login waits for its approval.
-      if (state.state === 'failed') return unsent(state.failure);
-      return unsent({
-        kind: 'timeout',
-        detail: `not connected within ${seconds(timeoutMs)}`,
-        remedy: 'plasmatop is still trying; check the network between here and the node',
-      });
-    }
-    if (up.value !== undefined) return unsent(up.value);
+    const loginWait = await login.readyWithin(timeoutMs, signal);
+    if (!wasUp && login.isSlow()) startedActiveMs = clock.served();
+    if (loginWait.kind === 'aborted') return unsent(CANCELLED);
+    if (loginWait.kind === 'late') return unsent(lateLoginFailure(login.state(), timeoutMs));
+    if (loginWait.value !== undefined) return unsent(loginWait.value);
 
-    const waiting = new AbortController();
-    const leave = (): void => waiting.abort();
-    const endDeadline = afterServed(remainingMs(), leave);
-    signal?.addEventListener('abort', leave, { once: true });
-    closing.signal.addEventListener('abort', leave, { once: true });
+    const queueWait = new AbortController();
+    const leaveQueue = (): void => queueWait.abort();
+    const endDeadline = afterServed(remainingMs(), leaveQueue);
+    signal?.addEventListener('abort', leaveQueue, { once: true });
+    closing.signal.addEventListener('abort', leaveQueue, { once: true });
     const stopWaiting = (): void => {
       endDeadline();
-      signal?.removeEventListener('abort', leave);
-      closing.signal.removeEventListener('abort', leave);
+      signal?.removeEventListener('abort', leaveQueue);
+      closing.signal.removeEventListener('abort', leaveQueue);
     };
     try {
-      return await channels.add(
+      return await commandQueue.add(
         () => {
           stopWaiting();
           return runWhenSessionIsFree(line, remainingMs, options);
         },
-        { signal: waiting.signal },
+        { signal: queueWait.signal },
       );
     } catch {
-      if (closing.signal.aborted) return unsent(CLOSING);
-      if (signal?.aborted) return unsent(CANCELLED);
-      return unsent({
-        kind: 'busy',
-        detail: `${deps.maxChannels} commands are running already, none ended within ${seconds(timeoutMs)}`,
-        remedy: 'wait until one of these commands has ended',
-      });
+      return unsent(cancellation(signal) ?? queueTimeoutFailure(deps.maxChannels, timeoutMs));
     } finally {
       stopWaiting();
     }
@@ -244,12 +278,12 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     return login.connection()?.open(command, use) ?? { ok: false, failure: NO_MASTER };
   };
 
-  const forward: Link['forward'] = async (to, signal) => {
+  const forward: Link['forward'] = async (destination, signal) => {
     // Report the last failure at once: another login attempt may take longer than the caller can wait.
     const failure = login.connection() ? undefined : (login.problem() ?? (await login.ready()));
     if (failure !== undefined) return { ok: false, failure };
     if (closing.signal.aborted || signal.aborted) return { ok: false, failure: CANCELLED };
-    return login.connection()?.forward(to, signal) ?? { ok: false, failure: NO_MASTER };
+    return login.connection()?.forward(destination, signal) ?? { ok: false, failure: NO_MASTER };
   };
 
   const shell = (): ShellRoute => {
@@ -268,8 +302,8 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     login,
     state: login.state,
     isIndirect: () => {
-      indirect ??= deps.isIndirect(closing.signal);
-      return indirect;
+      cachedIsIndirect ??= deps.isIndirect(closing.signal);
+      return cachedIsIndirect;
     },
     shell,
     open,
@@ -279,7 +313,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     spareChannels: () => (login.connection()?.hasFewSessions() ? 1 : Math.max(1, deps.maxChannels - 1)),
     close: async () => {
       closing.abort();
-      await Promise.all([login.close(), channels.onIdle()]);
+      await Promise.all([login.close(), commandQueue.onIdle()]);
     },
   };
 };

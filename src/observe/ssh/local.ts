@@ -1,4 +1,7 @@
-/** The link to the host that the console runs on. It runs the same commands as on any node, but without ssh. */
+/**
+ * Offers the interface of an ssh connection for the host that the console runs on. It runs the same commands as on any
+ * node, but without ssh.
+ */
 import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
@@ -35,10 +38,10 @@ const CONNECT_ERRORS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'Name or service not known',
 };
 
-const forward: Link['forward'] = (to, signal) =>
+const forward: Link['forward'] = (destination, signal) =>
   new Promise((resolve) => {
     if (signal.aborted) return resolve({ ok: false, failure: CANCELLED });
-    const socket = connect(to);
+    const socket = connect(destination);
     const cancel = (): void => {
       socket.destroy();
       resolve({ ok: false, failure: CANCELLED });
@@ -51,48 +54,49 @@ const forward: Link['forward'] = (to, signal) =>
     socket.on('error', (error) => {
       signal.removeEventListener('abort', cancel);
       const code = codeOf(error) || error.message;
-      resolve({ ok: false, failure: forwardFailure(to, CONNECT_ERRORS[code] ?? code) });
+      resolve({ ok: false, failure: forwardFailure(destination, CONNECT_ERRORS[code] ?? code) });
     });
   });
 
 export const createLocalLink = (node: NodeName, maxChannels: number, clock: Clock): LocalLink => {
   const state: LinkState = { state: 'up', sinceMs: clock.now() };
   const closing = new AbortController();
-  const running = new Set<Promise<unknown>>();
+  const pendingWork = new Set<Promise<unknown>>();
   const track = <Result>(work: Promise<Result>): Promise<Result> => {
-    running.add(work);
-    return work.finally(() => running.delete(work));
+    pendingWork.add(work);
+    return work.finally(() => pendingWork.delete(work));
   };
-  const opened = new Set<() => void>();
+  const closeFunctions = new Set<() => void>();
 
   const runLine: Link['runLine'] = async (line, { timeoutMs, maxBytes = DEFAULT_MAX_BYTES, ...options }) => {
     const signal = options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal;
-    const cancelled = (): SshFailure => (closing.signal.aborted ? CLOSING : CANCELLED);
-    if (signal.aborted) return { ok: false, failure: cancelled(), sent: false, durationMs: 0 };
+    const cancellation = (): SshFailure => (closing.signal.aborted ? CLOSING : CANCELLED);
+    if (signal.aborted) return { ok: false, failure: cancellation(), sent: false, durationMs: 0 };
     const { input, endsWhenFull } = options;
     const limits = { timeoutMs, maxBytes, clock, signal, input, endsWhenFull, lastLine: lastLineOf(line) };
-    const { end, reason, exitCode, ...ran } = await track(runProcess('sh', shellArgv(line), limits));
-    if (end === 'exited') return { ok: true, exitCode: exitCode ?? SIGNALLED, ...ran };
-    const failed = { ok: false, sent: end !== 'not-started', durationMs: ran.durationMs } as const;
-    if (end !== 'timeout') return { ...failed, failure: end === 'cancelled' ? cancelled() : noShell(reason) };
+    const { end, reason, exitCode, ...result } = await track(runProcess('sh', shellArgv(line), limits));
+    if (end === 'exited') return { ok: true, exitCode: exitCode ?? SIGNALLED, ...result };
+    const failedResult = { ok: false, sent: end !== 'not-started', durationMs: result.durationMs } as const;
+    if (end !== 'timeout')
+      return { ...failedResult, failure: end === 'cancelled' ? cancellation() : noShell(reason) };
     const detail = `no answer in ${seconds(timeoutMs)}`;
     const remedy = 'this host hangs: check its load';
-    return { ...failed, failure: { kind: 'timeout', detail, remedy }, printed: ran.stdout };
+    return { ...failedResult, failure: { kind: 'timeout', detail, remedy }, printed: result.stdout };
   };
 
   const open: Link['open'] = async (command) => {
     if (closing.signal.aborted) return { ok: false, failure: CLOSING };
-    const started = await openProcess('sh', shellArgv(remoteCommand(command)));
-    opened.add(started.close);
-    if (closing.signal.aborted) started.close();
-    const stderr = keepStderr(started);
-    const ended = track(started.ended).then(({ exitCode, reason }): OpenEnd => {
-      opened.delete(started.close);
+    const child = await openProcess('sh', shellArgv(remoteCommand(command)));
+    closeFunctions.add(child.close);
+    if (closing.signal.aborted) child.close();
+    const stderr = keepStderr(child);
+    const ended = track(child.ended).then(({ exitCode, reason }): OpenEnd => {
+      closeFunctions.delete(child.close);
       if (closing.signal.aborted) return { kind: 'failed', failure: CLOSING };
       if (exitCode !== undefined) return { kind: 'exited', exitCode, stderr: stderr() };
       return { kind: 'failed', failure: reason === '' ? CANCELLED : noShell(reason) };
     });
-    return { ok: true, command: { ...started, ended } };
+    return { ok: true, command: { ...child, ended } };
   };
 
   return {
@@ -107,8 +111,8 @@ export const createLocalLink = (node: NodeName, maxChannels: number, clock: Cloc
     shell: () => ({ ok: true, words: [process.env.SHELL || 'sh'], lost: async () => undefined }),
     close: async () => {
       closing.abort();
-      for (const close of opened) close();
-      await Promise.all(running);
+      for (const close of closeFunctions) close();
+      await Promise.all(pendingWork);
     },
   };
 };

@@ -21,13 +21,13 @@ export type Carried = { readonly line: string; readonly input: string };
  * failed. If a forced command refuses the detection, lines are sent unchanged so that it can check them.
  */
 export const createLoginShell = (run: (line: string) => Promise<ProcessResult>) => {
-  let isForeign: Promise<boolean> | undefined;
+  let isNonPosix: Promise<boolean> | undefined;
   return async (line: string): Promise<Carried> => {
-    isForeign ??= run(WHICH_SHELL).then(({ stdout, exitCode = 255 }) => {
-      if (exitCode === 255) isForeign = undefined;
+    isNonPosix ??= run(WHICH_SHELL).then(({ stdout, exitCode = 255 }) => {
+      if (exitCode === 255) isNonPosix = undefined;
       return !POSIX.test(SHELL.exec(stdout)?.[1] ?? 'sh');
     });
-    const needsSh = (await isForeign) && !line.includes('\n');
+    const needsSh = (await isNonPosix) && !line.includes('\n');
     return needsSh ? { line: THROUGH_SH, input: `${line}\n` } : { line, input: '' };
   };
 };

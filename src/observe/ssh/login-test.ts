@@ -22,9 +22,9 @@ import { quoted, withBanner } from './said.ts';
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 256 * 1024;
 /** Uses `exec`, because a timeout kills only the direct child, and `ssh-add` may hang on an unresponsive agent. */
-const ASK_AGENT = `SSH_AUTH_SOCK=\${1:-$SSH_AUTH_SOCK} exec ssh-add -L`;
+const LIST_AGENT_KEYS = `SSH_AUTH_SOCK=\${1:-$SSH_AUTH_SOCK} exec ssh-add -L`;
 /** Prints the details of the certificates in `$1` (from the agent) and in the files named by the other arguments. */
-const DESCRIBE =
+const DESCRIBE_CERTIFICATES =
   '{ printf "%s\\n" "$1"; shift; [ $# = 0 ] || cat -- "$@"; } 2>/dev/null | ssh-keygen -L -f -';
 
 type Certificate = { readonly id: string; readonly endsMs: number; readonly ends: string };
@@ -48,17 +48,17 @@ const withExpiredCertificate = async (
   if (failure.kind !== 'auth' || !effective.ok) return failure;
   const { identityAgent = '', certificateFiles } = effective.ssh;
   const options = { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal };
-  const agent = await runProcess('sh', ['-c', ASK_AGENT, 'sh', identityAgent], options);
+  const agent = await runProcess('sh', ['-c', LIST_AGENT_KEYS, 'sh', identityAgent], options);
   const agentCertificates = agent.stdout.split('\n').filter((line) => /^\S+-cert-v\d\d@/u.test(line));
-  const argv = ['-c', DESCRIBE, 'sh', agentCertificates.join('\n'), ...certificateFiles];
-  const ran = await runProcess('sh', argv, options);
-  const certificates = parseCertificates(ran.stdout);
-  const last = certificates.toSorted((one, other) => one.endsMs - other.endsMs).at(-1);
-  if (last === undefined || !(last.endsMs <= clock.now())) return failure;
+  const argv = ['-c', DESCRIBE_CERTIFICATES, 'sh', agentCertificates.join('\n'), ...certificateFiles];
+  const result = await runProcess('sh', argv, options);
+  const certificates = parseCertificates(result.stdout);
+  const lastToExpire = certificates.toSorted((a, b) => a.endsMs - b.endsMs).at(-1);
+  if (lastToExpire === undefined || !(lastToExpire.endsMs <= clock.now())) return failure;
   // Keep the original error and remedy, because the expired certificate may be an unused leftover.
   return {
     ...failure,
-    detail: `${failure.detail.replace(/\.$/u, '')}; your ssh certificate "${last.id}" expired on ${last.ends}`,
+    detail: `${failure.detail.replace(/\.$/u, '')}; your ssh certificate "${lastToExpire.id}" expired on ${lastToExpire.ends}`,
     remedy: `get a new certificate from its authority; if the login needs none: ${failure.remedy}`,
   };
 };
@@ -77,8 +77,8 @@ export type LoginTest = {
 
 export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly durationMs: number };
 
-const first = (lines: readonly string[], pattern: RegExp): RegExpExecArray | undefined =>
-  lines.map((line) => pattern.exec(line)).find((found) => found !== null);
+const firstMatch = (lines: readonly string[], pattern: RegExp): RegExpExecArray | undefined =>
+  lines.map((line) => pattern.exec(line)).find((match) => match !== null);
 
 const isSuccess = (line: string): boolean => /^Authenticated to .* using "[a-z-]+"\.$/u.test(line);
 const STILL_TRYING = /^debug1: (?:Authentications that can continue|No more authentication methods)/u;
@@ -89,10 +89,16 @@ const STILL_TRYING = /^debug1: (?:Authentications that can continue|No more auth
  */
 export const parseLogin = (stderr: string): LoginTest => {
   const lines = stderr.split(/\r?\n/u).map((line) => sanitiseLine(line, 400));
-  const at = lines.findIndex(isSuccess);
-  const before = at < 0 ? lines : lines.slice(0, at);
-  const hostKey = first(before, /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u)?.[1];
-  const knownFrom = first(before, /^debug1: Found (?:key|CA key|certificate) in (.+)$/u)?.[1];
+  const successIndex = lines.findIndex(isSuccess);
+  const linesBeforeSuccess = successIndex < 0 ? lines : lines.slice(0, successIndex);
+  const hostKey = firstMatch(
+    linesBeforeSuccess,
+    /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u,
+  )?.[1];
+  const knownFrom = firstMatch(
+    linesBeforeSuccess,
+    /^debug1: Found (?:key|CA key|certificate) in (.+)$/u,
+  )?.[1];
   // A banner can contain the line about a success. After a real one, ssh lists no further methods.
   const isAuthenticated =
     lines.findLastIndex(isSuccess) > lines.findLastIndex((line) => STILL_TRYING.test(line));
@@ -100,19 +106,22 @@ export const parseLogin = (stderr: string): LoginTest => {
 };
 
 /**
- * Splits the stderr of a test login into ssh's own error lines (`own`) and the node's banner, and drops debug lines.
+ * Splits the stderr of a test login into ssh's own error lines  and the node's banner, and drops debug lines.
  * The banner lies between SERVICE_ACCEPT and the last debug line; the reason for a refusal follows that line.
  */
-const splitLog = (stderr: string): { readonly own: string; readonly banner: string } => {
+const splitLog = (stderr: string): { readonly log: string; readonly banner: string } => {
   const lines = stderr.split('\n');
   const isDebug = (line: string): boolean => /^(?:debug\d: |Transferred: |Bytes per second: )/u.test(line);
-  const banner = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
-  const end = lines.findLastIndex(isDebug);
-  const isOwn = (line: string, at: number): boolean =>
-    banner < 0 || at < banner || at > end || line.startsWith('sign_and_send_pubkey: ');
-  const part = (own: boolean): string =>
-    lines.filter((line, at) => !isDebug(line) && isOwn(line, at) === own).join('\n');
-  return { own: part(true), banner: quoted(part(false)) };
+  const bannerStart = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
+  const lastDebugIndex = lines.findLastIndex(isDebug);
+  const isFromSsh = (line: string, index: number): boolean =>
+    bannerStart < 0 ||
+    index < bannerStart ||
+    index > lastDebugIndex ||
+    line.startsWith('sign_and_send_pubkey: ');
+  const sshLines = lines.filter((line, index) => !isDebug(line) && isFromSsh(line, index));
+  const bannerLines = lines.filter((line, index) => !isDebug(line) && !isFromSsh(line, index));
+  return { log: sshLines.join('\n'), banner: quoted(bannerLines.join('\n')) };
 };
 
 /** Reclassifies a close after a key was offered as a refusal: sshd closes like this when PAM rejects the account. */
@@ -133,7 +142,7 @@ export const testLogin = async (
 ): Promise<LoginResult> => {
   const timeoutMs = endpoint.connectTimeoutMs + LOGIN_MS;
   const target = { ...endpoint, isOldClient: endpoint.isOldClient ?? (await isOldClient(clock, signal)) };
-  const ran = await runProcess('ssh', sshArgv(target, { kind: 'login-test' }), {
+  const result = await runProcess('ssh', sshArgv(target, { kind: 'login-test' }), {
     timeoutMs,
     maxBytes: MAX_CHARS,
     maxStderrChars: MAX_CHARS,
@@ -141,18 +150,19 @@ export const testLogin = async (
     clock,
     signal,
   });
-  const login = { ...parseLogin(ran.stderr), durationMs: ran.durationMs };
-  if (isTinyssh(ran.stderr)) return { ...login, failure: TINYSSH };
-  if (ran.end === 'cancelled') return { ...login, failure: CANCELLED };
-  if (ran.end === 'not-started') return { ...login, failure: noClient(ran.reason) };
+  const login = { ...parseLogin(result.stderr), durationMs: result.durationMs };
+  if (isTinyssh(result.stderr)) return { ...login, failure: TINYSSH };
+  if (result.end === 'cancelled') return { ...login, failure: CANCELLED };
+  if (result.end === 'not-started') return { ...login, failure: noClient(result.reason) };
   // The login has succeeded, even if the command hangs.
   if (login.isAuthenticated) return login;
-  const { own: log, banner } = splitLog(ran.stderr);
-  if (ran.end === 'timeout') return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner) };
-  ran.end satisfies 'exited';
+  const { log, banner } = splitLog(result.stderr);
+  if (result.end === 'timeout')
+    return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner) };
+  result.end satisfies 'exited';
   const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
   const explained = await withExpiredCertificate(failure, endpoint, clock, signal);
-  return { ...login, failure: asRefusal(explained, ran.stderr) };
+  return { ...login, failure: asRefusal(explained, result.stderr) };
 };
 
 /** The discard port, which is normally closed: a live host refuses the connection, unless its firewall drops it. */
@@ -160,7 +170,7 @@ const CLOSED_PORT = 9;
 const REFUSAL_MS = 1000;
 
 /** Distinguishes a hanging or filtered sshd from a dead host. This works only without a tunnel or a jump host. */
-const withSignOfLife = async (
+const withHostUpCheck = async (
   failure: SshFailure,
   endpoint: SshEndpoint,
   clock: Clock,
@@ -197,14 +207,14 @@ export const explainLogin = async (
   wasUp: boolean,
 ): Promise<SshFailure> => {
   if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
-  if (failure.kind === 'timeout' && !failure.atJump) return withSignOfLife(failure, endpoint, clock, signal);
+  if (failure.kind === 'timeout' && !failure.atJump) return withHostUpCheck(failure, endpoint, clock, signal);
   if (failure.kind !== 'closed') return failure;
   // Only the debug messages show how far the login got, and which lines are the banner.
   const test = async (): Promise<SshFailure> => {
-    const { failure: found = failure } = await testLogin(endpoint, clock, signal);
-    return found.kind === 'cancelled' ? failure : found;
+    const { failure: testFailure = failure } = await testLogin(endpoint, clock, signal);
+    return testFailure.kind === 'cancelled' ? failure : testFailure;
   };
-  const found = await test();
+  const testFailure = await test();
   // A refusal stops the retries. A node that shuts down during a login looks the same once, so test again.
-  return found.kind === 'auth' && wasUp ? test() : found;
+  return testFailure.kind === 'auth' && wasUp ? test() : testFailure;
 };

@@ -28,8 +28,8 @@ export type Login = {
   readonly problem: () => SshFailure | undefined;
   /** The login was refused, and only the operator can start another attempt. */
   readonly hasGivenUp: () => boolean;
-  /** Connects unless already connected, even after a refusal. ssh may prompt only if `person` is given. */
-  readonly connect: (person?: Person) => Promise<LinkState>;
+  /** Connects unless already connected, even after a refusal. ssh may prompt only if `operator` is given. */
+  readonly connect: (operator?: Person) => Promise<LinkState>;
   /**
    * Resolves to undefined when there is a connection, otherwise to the reason why not. It waits for an attempt that is
    * under way, but starts only the very first one.
@@ -41,9 +41,9 @@ export type Login = {
   readonly isSlow: () => boolean;
   /**
    * Opens a replacement connection. The old one stays in use meanwhile, and is kept if the login fails. With
-   * `isUseless`, the old one keeps its open channels but gets no new ones, and a failed login is reported as the state.
+   * `retireNow`, the old one keeps its open channels but gets no new ones, and a failed login is reported as the state.
    */
-  readonly renew: (isUseless?: boolean) => void;
+  readonly renew: (retireNow?: boolean) => void;
   readonly closeReplaced: () => Promise<unknown>;
   /** Cancels the current attempt to connect; an established connection stays. */
   readonly interrupt: () => void;
@@ -58,7 +58,7 @@ export type LoginDeps = {
   /** Called for each attempt. Returns the endpoint or a failure. `onWaiting` reports a pending approval. */
   readonly endpoint: (
     signal: AbortSignal,
-    onWaiting?: (why: SshFailure) => void,
+    onWaiting?: (failure: SshFailure) => void,
   ) => Promise<SshEndpoint | SshFailure>;
   /** Limits the number of simultaneous connects, to one with `isAlone`. Hosts that are known to be up go first. */
   readonly limit: (start: () => Promise<unknown>, isHostUp: boolean, isAlone: boolean) => void;
@@ -74,8 +74,8 @@ export const createLogin = (deps: LoginDeps): Login => {
   let connection: Connection | undefined;
   let connecting: Promise<LinkState> | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
-  let interrupting = new AbortController();
-  let tries: Tries | undefined;
+  let interruption = new AbortController();
+  let retryState: Tries | undefined;
   let problem: SshFailure | undefined;
   /** The last attempt succeeded. */
   let wasUp = false;
@@ -83,38 +83,39 @@ export const createLogin = (deps: LoginDeps): Login => {
   /** Starts as true, because the route may include a slow jump host. */
   let isRouteSlow = true;
   const isSlow = (): boolean => attempts <= 1 && (isRouteSlow || deps.isOneAtATime?.() === true);
-  const replaced = new Set<Connection>();
+  const replacedConnections = new Set<Connection>();
   /** A replacement needs a socket path of its own, because the old master removes its path when it ends. */
-  let suffix = '';
+  let socketSuffix = '';
   let renewAtMs = 0;
 
-  const enter = (next: LinkState): LinkState => {
-    // The state stays `up` while a working connection is being replaced.
+  const setState = (next: LinkState): LinkState => {
+    // The state stays `result` while a working connection is being replaced.
     if (connection !== undefined && state.state === 'up') return state;
     state = next;
     if (!closing.signal.aborted) deps.onState(next);
     return next;
   };
 
-  const report = (failure: SshFailure): LinkState => {
+  const reportFailure = (failure: SshFailure): LinkState => {
     if (connection === undefined) problem = failure;
-    return enter({ state: 'failed', sinceMs: clock.now(), failure });
+    return setState({ state: 'failed', sinceMs: clock.now(), failure });
   };
 
-  const fail = (failure: SshFailure): LinkState => {
+  /** Reports a failure, and schedules the next attempt if one is allowed. */
+  const failAndScheduleRetry = (failure: SshFailure): LinkState => {
     const nowMs = clock.monotonic();
-    tries = failedAgain(tries, failure, nowMs);
-    const delayMs = retryDelayMs(tries, nowMs);
+    retryState = failedAgain(retryState, failure, nowMs);
+    const delayMs = retryDelayMs(retryState, nowMs);
     renewAtMs = delayMs === undefined ? Number.POSITIVE_INFINITY : nowMs + RENEW_AGAIN_MS;
     clearTimeout(retryTimer);
     if (delayMs !== undefined && !closing.signal.aborted)
       retryTimer = setTimeout(() => void connect(), delayMs);
-    return report(failure);
+    return reportFailure(failure);
   };
 
-  const adopt = (master: Master, endpoint: SshEndpoint): LinkState => {
+  const adoptMaster = (master: Master, endpoint: SshEndpoint): LinkState => {
     const current = createConnection({ master, endpoint, clock, closing: closing.signal });
-    if (connection !== undefined) replaced.add(connection);
+    if (connection !== undefined) replacedConnections.add(connection);
     connection = current;
     renewAtMs = 0;
     wasUp = true;
@@ -122,101 +123,105 @@ export const createLogin = (deps: LoginDeps): Login => {
     void master.ended.then((failure) => {
       if (connection !== current) return;
       connection = undefined;
-      fail(failure);
+      failAndScheduleRetry(failure);
     });
-    return enter({ state: 'up', sinceMs: clock.now() });
+    return setState({ state: 'up', sinceMs: clock.now() });
   };
 
   /** Starts the master through the connect queue. A login that waits for its approval gives up its slot. */
-  const startInTurn = (endpoint: SshEndpoint, signal: AbortSignal, person?: Person, isAlone = false) =>
+  const startQueued = (endpoint: SshEndpoint, signal: AbortSignal, operator?: Person, isAlone = false) =>
     new Promise<MasterStart>((resolve) => {
       const start = async (onWaiting: () => void): Promise<MasterStart> => {
-        const started = await startMaster({
+        const result = await startMaster({
           argv: sshArgv(endpoint, {
             kind: 'master',
-            batch: person === undefined,
-            isPatient: tries?.kind === 'approval',
+            batch: operator === undefined,
+            isPatient: retryState?.kind === 'approval',
           }),
           endpoint,
-          timeoutMs: person === undefined ? endpoint.connectTimeoutMs + LOGIN_GRACE_MS : undefined,
+          timeoutMs: operator === undefined ? endpoint.connectTimeoutMs + LOGIN_GRACE_MS : undefined,
           signal,
-          onLine: person?.onLine,
+          onLine: operator?.onLine,
           onApproval: (failure) => {
-            report(failure);
+            reportFailure(failure);
             onWaiting();
           },
         });
-        const mayGoDown = wasUp;
+        const mayBeShuttingDown = wasUp;
         wasUp = false;
-        if (started.ok || person !== undefined) return started;
+        if (result.ok || operator !== undefined) return result;
         return {
           ok: false,
-          failure: await explainLogin(started.failure, endpoint, clock, signal, mayGoDown),
+          failure: await explainLogin(result.failure, endpoint, clock, signal, mayBeShuttingDown),
         };
       };
-      deps.limit(
-        () => new Promise<void>((makeRoom) => resolve(start(makeRoom).finally(makeRoom))),
-        tries !== undefined && (tries.count === 0 || tries.kind === 'refused'),
-        isAlone,
-      );
+      const holdSlot = () =>
+        new Promise<void>((releaseSlot) => resolve(start(releaseSlot).finally(releaseSlot)));
+      // The count is 0 after the host has responded to a check, and only a running host refuses a connection.
+      const isHostUp = retryState !== undefined && (retryState.count === 0 || retryState.kind === 'refused');
+      deps.limit(holdSlot, isHostUp, isAlone);
     });
 
-  const attempt = async (person?: Person): Promise<LinkState> => {
+  const attempt = async (operator?: Person): Promise<LinkState> => {
     clearTimeout(retryTimer);
-    interrupting = new AbortController();
-    const signal = AbortSignal.any([closing.signal, interrupting.signal]);
+    interruption = new AbortController();
+    const signal = AbortSignal.any([closing.signal, interruption.signal]);
     const previousProblem = problem;
     attempts += 1;
-    enter({ state: 'connecting', sinceMs: clock.now() });
-    const found = await deps.endpoint(signal, report);
-    if ('remedy' in found) return fail(found);
-    isRouteSlow = found.isSlow === true;
-    const endpoint = { ...found, controlPath: found.controlPath + suffix };
+    setState({ state: 'connecting', sinceMs: clock.now() });
+    const resolved = await deps.endpoint(signal, reportFailure);
+    if ('remedy' in resolved) return failAndScheduleRetry(resolved);
+    isRouteSlow = resolved.isSlow === true;
+    const endpoint = { ...resolved, controlPath: resolved.controlPath + socketSuffix };
     if (state.state === 'failed') {
       // The jump host no longer waits for its approval.
       problem = previousProblem;
-      enter({ state: 'connecting', sinceMs: clock.now() });
+      setState({ state: 'connecting', sinceMs: clock.now() });
     }
-    let started = await startInTurn(endpoint, signal, person);
+    let result = await startQueued(endpoint, signal, operator);
     // The agent of a hardware token refuses to sign while it is busy with the login to another node.
-    if (!started.ok && started.failure.kind === 'agent' && person === undefined)
-      started = await startInTurn(endpoint, signal, person, true);
-    if (!started.ok) {
+    if (!result.ok && result.failure.kind === 'agent' && operator === undefined)
+      result = await startQueued(endpoint, signal, operator, true);
+    if (!result.ok) {
       // A cancelled prompt restores the previous failure.
-      if (person === undefined || started.failure.kind !== 'cancelled' || previousProblem === undefined)
-        return fail(started.failure);
-      fail(previousProblem);
-      return { state: 'failed', sinceMs: clock.now(), failure: started.failure };
+      if (operator === undefined || result.failure.kind !== 'cancelled' || previousProblem === undefined)
+        return failAndScheduleRetry(result.failure);
+      failAndScheduleRetry(previousProblem);
+      return { state: 'failed', sinceMs: clock.now(), failure: result.failure };
     }
-    if (!closing.signal.aborted) return adopt(started.master, endpoint);
+    if (!closing.signal.aborted) return adoptMaster(result.master, endpoint);
     // The connection came up while the console was closing.
-    started.master.kill(CLOSING);
-    await started.master.ended;
+    result.master.kill(CLOSING);
+    await result.master.ended;
     return state;
   };
 
-  const begin = (person?: Person): Promise<LinkState> =>
-    (connecting ??= attempt(person).finally(() => {
+  const startAttempt = (operator?: Person): Promise<LinkState> => {
+    connecting ??= attempt(operator).finally(() => {
       connecting = undefined;
-    }));
+    });
+    return connecting;
+  };
 
-  const connect: Login['connect'] = async (person) => {
+  const connect: Login['connect'] = async (operator) => {
     // The running attempt may be in BatchMode. Wait for it, and then start one that may prompt.
     const awaitedState = connecting && (await connecting);
-    if (closing.signal.aborted || person?.signal?.aborted) return state;
-    if (connection?.alive() || (awaitedState !== undefined && person === undefined)) return state;
-    return begin(person);
+    if (closing.signal.aborted || operator?.signal?.aborted) return state;
+    if (connection?.alive() || (awaitedState !== undefined && operator === undefined)) return state;
+    return startAttempt(operator);
   };
 
   const ready: Login['ready'] = async () => {
     if (connection?.alive()) return undefined;
-    const now = connecting !== undefined || state.state === 'none' ? await connect() : state;
-    if (now.state === 'up' && connection?.alive()) return undefined;
-    return now.state === 'failed' ? now.failure : NO_MASTER;
+    const currentState = connecting !== undefined || state.state === 'none' ? await connect() : state;
+    if (currentState.state === 'up' && connection?.alive()) return undefined;
+    return currentState.state === 'failed' ? currentState.failure : NO_MASTER;
   };
 
   const closeReplaced: Login['closeReplaced'] = () =>
-    Promise.all([...replaced].map((old) => old.close(NO_MASTER).then(() => replaced.delete(old))));
+    Promise.all(
+      [...replacedConnections].map((old) => old.close(NO_MASTER).then(() => replacedConnections.delete(old))),
+    );
 
   return {
     state: () => state,
@@ -225,43 +230,46 @@ export const createLogin = (deps: LoginDeps): Login => {
     hasGivenUp: () =>
       state.state === 'failed' &&
       connecting === undefined &&
-      tries !== undefined &&
-      retryDelayMs(tries, clock.monotonic()) === undefined,
+      retryState !== undefined &&
+      retryDelayMs(retryState, clock.monotonic()) === undefined,
     connect,
     ready,
     readyWithin: async (ms, signal) => {
-      let up = await waitAtMost(ready(), ms, signal);
-      const goesOn = (): boolean => up.kind === 'late' && isSlow() && state.state === 'connecting';
-      for (let left = SLOW_LOGIN_SECONDS; left > 0 && goesOn(); left -= 1)
-        up = await waitAtMost(ready(), 1000, signal);
-      return up;
+      let result = await waitAtMost(ready(), ms, signal);
+      const isSlowLoginPending = (): boolean =>
+        result.kind === 'late' && isSlow() && state.state === 'connecting';
+      for (let secondsLeft = SLOW_LOGIN_SECONDS; secondsLeft > 0 && isSlowLoginPending(); secondsLeft -= 1)
+        result = await waitAtMost(ready(), 1000, signal);
+      return result;
     },
     isSlow,
-    renew: (isUseless) => {
+    renew: (retireNow) => {
       if (!connection || connecting || closing.signal.aborted || clock.monotonic() < renewAtMs) return;
-      if (isUseless) replaced.add(connection);
-      if (isUseless) connection = undefined;
-      suffix = `.${attempts}`;
-      void begin();
+      if (retireNow) {
+        replacedConnections.add(connection);
+        connection = undefined;
+      }
+      socketSuffix = `.${attempts}`;
+      void startAttempt();
     },
     closeReplaced,
-    interrupt: () => interrupting.abort(),
+    interrupt: () => interruption.abort(),
     noteResponse: () => {
-      const retried = tries && retryNow(tries, clock.monotonic());
-      if (retried === undefined || connection?.alive() === true) return;
+      const resetState = retryState && retryNow(retryState, clock.monotonic());
+      if (resetState === undefined || connection?.alive() === true) return;
       // The current attempt may have begun before the host was up: with the reset count the next one follows soon.
-      tries = retried;
+      retryState = resetState;
       if (connecting === undefined && !closing.signal.aborted) void connect();
     },
     noteUse: () => {
-      tries = undefined;
+      retryState = undefined;
     },
     close: async () => {
       closing.abort();
       clearTimeout(retryTimer);
-      const last = connection;
+      const lastConnection = connection;
       connection = undefined;
-      await Promise.all([connecting, last?.close(CLOSING), closeReplaced()]);
+      await Promise.all([connecting, lastConnection?.close(CLOSING), closeReplaced()]);
     },
   };
 };

@@ -2,20 +2,20 @@
 import PQueue from 'p-queue';
 import type { Link } from './types.ts';
 
-/** The key is the function `spareChannels`, because all wrappers of one link share it. */
+/** The key is the function `spareChannels`, because all wrappers of one connection share it. */
 const queues = new WeakMap<Link['spareChannels'], PQueue>();
 
-/** Wraps a link so that commands wait for a spare channel before their timeout starts. Higher priority goes first. */
-export const lowPriority = (link: Link, priority = 0): Link => {
-  const queue = queues.get(link.spareChannels) ?? new PQueue();
-  queues.set(link.spareChannels, queue);
-  const inTurn = <T>(run: () => Promise<T>): Promise<T> => {
-    queue.concurrency = link.spareChannels();
+/** Makes commands wait for a spare channel before their timeout starts. Higher priority goes first. */
+export const lowPriority = (connection: Link, priority = 0): Link => {
+  const queue = queues.get(connection.spareChannels) ?? new PQueue();
+  queues.set(connection.spareChannels, queue);
+  const enqueue = <T>(run: () => Promise<T>): Promise<T> => {
+    queue.concurrency = connection.spareChannels();
     return queue.add(run, { priority });
   };
   return {
-    ...link,
-    run: (...args) => inTurn(() => link.run(...args)),
-    runLine: (...args) => inTurn(() => link.runLine(...args)),
+    ...connection,
+    run: (...args) => enqueue(() => connection.run(...args)),
+    runLine: (...args) => enqueue(() => connection.runLine(...args)),
   };
 };

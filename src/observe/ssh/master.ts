@@ -54,7 +54,7 @@ export type MasterOptions = {
   /** If this is set, ssh may prompt on the terminal. It receives ssh's sanitised output lines until the login ends. */
   readonly onLine?: ((line: string) => void) | undefined;
   /** Called when a login without prompts turns out to wait for an approval in the browser. Its deadline is extended. */
-  readonly onApproval: (why: SshFailure) => void;
+  readonly onApproval: (failure: SshFailure) => void;
 };
 
 /** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
@@ -77,9 +77,9 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   let openFailure = '';
   let alive = true;
   let isLoggedIn = false;
-  let hasAnswered = false;
+  let hasServerResponded = false;
   let reason: SshFailure | undefined;
-  let endedBy: NodeJS.Signals | null = null;
+  let exitSignal: NodeJS.Signals | null = null;
   const kill: Master['kill'] = (failure) => {
     reason ??= failure;
     // After the login, the ProxyCommand must stay alive to pass on ssh's disconnect message.
@@ -88,11 +88,11 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   };
   child.stderr.setEncoding('utf8');
   child.stderr.on('data', (output: string) => {
-    hasAnswered ||= SERVER_VERSION.test(output);
+    hasServerResponded ||= SERVER_VERSION.test(output);
     if (isTinyssh(output)) kill(TINYSSH);
-    const chunk = output.replace(SERVER_VERSION, '').replace(OPEN_FAILURES, (all, reason: string) => {
+    const chunk = output.replace(SERVER_VERSION, '').replace(OPEN_FAILURES, (match, reason: string) => {
       // Before the login, such a line comes from a jump host and explains why the login fails.
-      if (!isLoggedIn) return all;
+      if (!isLoggedIn) return match;
       openFailure = sanitiseLine(reason, 200);
       return '';
     });
@@ -103,7 +103,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   // Waits for the end of the process, not of the pipe: a ProxyCommand that outlives ssh keeps the pipe open.
   const exited = new Promise<void>((resolve) => {
     child.nodeChildProcess.once('exit', (_code, signal) => {
-      endedBy = signal;
+      exitSignal = signal;
       setTimeout(resolve, LAST_OUTPUT_MS);
     });
   });
@@ -111,7 +111,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     alive = false;
     child.stderr.destroy();
     if (result?.code === 'ENOENT' || result?.code === 'EACCES') return noClient(result.originalMessage ?? '');
-    if (endedBy === 'SIGINT') return reason ?? INTERRUPTED;
+    if (exitSignal === 'SIGINT') return reason ?? INTERRUPTED;
     const { own, banner } = splitBanner(errorText, reason === undefined);
     const failure = reason ?? classifyConnection(withJumpReason(own, endpoint));
     return isLoggedIn ? failure : withBanner(failure, banner);
@@ -123,7 +123,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     /** Returns the host's banner, as far as it has arrived. */
     banner: () => splitBanner(errorText, false).banner,
     /** The ssh server has sent its version. Always false with a client older than 8.7, which does not log it. */
-    hasAnswered: () => hasAnswered,
+    hasServerResponded: () => hasServerResponded,
     /** Must be called after the login. Discards the output so far, which cannot explain a later disconnect. */
     loggedIn: () => {
       isLoggedIn = true;
@@ -148,7 +148,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });
-  const isInTunnel = (): boolean => options.endpoint.hasTunnel === true && !master.hasAnswered();
+  const isInTunnel = (): boolean => options.endpoint.hasTunnel === true && !master.hasServerResponded();
   const giveUpAfter = (ms: number) =>
     afterServed(ms, () => {
       const mayAwaitSignOn = isInTunnel() && !options.endpoint.isPlainRelay;
@@ -159,11 +159,11 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   let approvalBanner = '';
   const awaitApproval = (): void => {
     approvalBanner = master.banner();
-    const why = awaitedApproval(approvalBanner);
-    if (why === undefined) return;
+    const failure = awaitedApproval(approvalBanner);
+    if (failure === undefined) return;
     endDeadline?.();
     endDeadline = giveUpAfter(APPROVAL_MS);
-    options.onApproval(why);
+    options.onApproval(failure);
   };
   try {
     // The signal may have been aborted while execa was loading, before there was a process to kill.

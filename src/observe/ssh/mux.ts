@@ -6,20 +6,30 @@
 import { connect } from 'node:net';
 import { Duplex, Readable } from 'node:stream';
 
-const MUX = { hello: 1, version: 4, askProxy: 0x1000000f, proxy: 0x8000000f } as const;
+const MUX = { hello: 1, version: 4, proxyRequest: 0x1000000f, proxyReply: 0x8000000f } as const;
+/** The numbers of the SSH_MSG_CHANNEL_* messages. */
 const SSH = {
-  ...{ open: 90, confirmation: 91, openFailure: 92, windowAdjust: 93, data: 94, extendedData: 95 },
-  ...{ eof: 96, close: 97, request: 98, failure: 100 },
+  open: 90,
+  confirmation: 91,
+  openFailure: 92,
+  windowAdjust: 93,
+  data: 94,
+  extendedData: 95,
+  eof: 96,
+  close: 97,
+  request: 98,
+  failure: 100,
 } as const;
+const EXTENDED_DATA_STDERR = 1;
 
 /** The most that a node may send on a channel beyond what has been read, bytes. */
-const WINDOW = 1024 * 1024;
-const PACKET = 32 * 1024;
+const WINDOW_BYTES = 1024 * 1024;
+const PACKET_BYTES = 32 * 1024;
 /** OpenSSH's limit for one message, in both directions. */
 const MESSAGE_MAX = 256 * 1024;
 /** A well-behaved node never leaves this many channels open, or this many of our bytes unread. */
 const CHANNELS_MAX = 1000;
-const UNREAD_MAX = 16 * WINDOW;
+const UNREAD_MAX = 16 * WINDOW_BYTES;
 /** The exit code of a POSIX shell for a command that cannot be executed. */
 const NOT_RUN = 126;
 
@@ -38,19 +48,19 @@ const encode = (fields: readonly Field[]): Buffer =>
 
 /** Reads the fields of a message in order. Throws a `RangeError` beyond its end. */
 const readerOf = (message: Buffer) => {
-  let at = 0;
+  let offset = 0;
   const take = (bytes: number): Buffer => {
-    at += bytes;
-    if (at > message.length) throw new RangeError('a message is too short');
-    return message.subarray(at - bytes, at);
+    offset += bytes;
+    if (offset > message.length) throw new RangeError('a message is too short');
+    return message.subarray(offset - bytes, offset);
   };
   const uint32 = (): number => take(4).readUInt32BE();
   return { uint32, byte: (): number => take(1).readUInt8(), string: (): Buffer => take(uint32()) };
 };
 type Reader = ReturnType<typeof readerOf>;
 
-/** `code` is the reason code of RFC 4254, section 5.1. `words` is the server's description, and is not sanitised. */
-export type Refusal = { readonly code: number; readonly words: string };
+/** `code` is the reason code of RFC 4254, section 5.1. `description` is the server's description, and is not sanitised. */
+export type Refusal = { readonly code: number; readonly description: string };
 
 export type ChannelEnd = {
   /** The node refused to open the channel, so the command was not sent. */
@@ -80,43 +90,46 @@ export type ChannelAsk = {
 
 type Send = (type: number, ...fields: readonly Field[]) => void;
 
+/** Creates the streams of one channel, with the flow control of RFC 4254, section 5.2. */
 const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
   const [opened, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<ChannelEnd>()];
-  let peer: { readonly id: number; readonly packet: number; window: number } | undefined;
+  /** The node's end of the channel; undefined until the node has confirmed it. */
+  let peer: { readonly id: number; readonly maxPacketBytes: number; window: number } | undefined;
   let isClosed = false;
   let hasEof = false;
   let exitCode: number | undefined;
   /** The bytes received that have not yet been returned to the node with a window adjustment. */
-  let used = 0;
+  let unacknowledgedBytes = 0;
   /** Continues a write or an EOF that waits for the channel to open, or for more window. */
-  let resume: (() => void) | undefined;
+  let resumeWrite: (() => void) | undefined;
 
   const sendToPeer = (message: number, ...fields: readonly Field[]): void => {
     if (peer !== undefined && !isClosed) send(message, peer.id, ...fields);
     isClosed ||= peer !== undefined && message === SSH.close;
   };
-  const grant = (): void => {
-    const read = used - stream.readableLength - stderr.readableLength;
-    if (read < WINDOW / 2) return;
-    used -= read;
-    sendToPeer(SSH.windowAdjust, read);
+  const adjustWindow = (): void => {
+    const consumedBytes = unacknowledgedBytes - stream.readableLength - stderr.readableLength;
+    if (consumedBytes < WINDOW_BYTES / 2) return;
+    unacknowledgedBytes -= consumedBytes;
+    sendToPeer(SSH.windowAdjust, consumedBytes);
   };
   /** Null is the end of the input. */
   const write = (chunk: Buffer | null, done: () => void): void => {
-    let rest = chunk;
-    while (peer !== undefined && !isClosed && rest?.length && peer.window > 0) {
-      const part = rest.subarray(0, Math.min(peer.window, peer.packet));
+    let unsent = chunk;
+    while (peer !== undefined && !isClosed && unsent?.length && peer.window > 0) {
+      const part = unsent.subarray(0, Math.min(peer.window, peer.maxPacketBytes));
       peer.window -= part.length;
       sendToPeer(SSH.data, part);
-      rest = rest.subarray(part.length);
+      unsent = unsent.subarray(part.length);
     }
-    resume = !isClosed && (peer === undefined || rest?.length) ? () => write(rest, done) : undefined;
-    if (resume !== undefined) return;
+    const mustWait = !isClosed && (peer === undefined || Boolean(unsent?.length));
+    resumeWrite = mustWait ? () => write(unsent, done) : undefined;
+    if (mustWait) return;
     if (chunk === null) sendToPeer(SSH.eof);
     done();
   };
   // Deferred, because a stream calls `read` before its buffered data has been consumed.
-  const read = (): void => queueMicrotask(grant);
+  const read = (): void => queueMicrotask(adjustWindow);
   const stderr = new Readable({ read });
   const duplex = new Duplex({
     // A forwarded connection closes like a socket. A session stays open after EOF, to receive the exit code.
@@ -128,7 +141,8 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     destroy: (error, done) => {
       sendToPeer(SSH.close);
       // The node may keep the channel open for long. Removing the listeners frees the data that they have collected.
-      for (const output of [stream, stderr.destroy()]) output.removeAllListeners('data');
+      stderr.destroy();
+      for (const output of [stream, stderr]) output.removeAllListeners('data');
       done(error);
     },
   });
@@ -138,91 +152,122 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
     if (!hasEof) for (const output of [stream, stderr]) output.push(null);
     hasEof = true;
   };
-  const end = (how: ChannelEnd): void => {
+  const end = (result: ChannelEnd): void => {
     isClosed = true;
     endOutput();
-    resume?.();
-    ended.resolve(how);
+    resumeWrite?.();
+    ended.resolve(result);
   };
-  const take = (output: Readable, data: Buffer): void => {
-    used += data.length;
+  const deliver = (output: Readable, data: Buffer): void => {
+    unacknowledgedBytes += data.length;
     stream.bytesRead += data.length;
-    if (used > WINDOW) throw new RangeError('the node ignores the window');
+    if (unacknowledgedBytes > WINDOW_BYTES) throw new RangeError('the node ignores the window');
     // Copy the data, so that a small slice does not keep the whole socket buffer alive.
     if (!hasEof && data.length > 0) output.push(Buffer.from(data));
-    grant();
+    adjustWindow();
+  };
+
+  const handleConfirmation = (reader: Reader): void => {
+    peer = {
+      id: reader.uint32(),
+      window: reader.uint32(),
+      maxPacketBytes: Math.min(PACKET_BYTES, reader.uint32() || 1),
+    };
+    // A command that was cancelled meanwhile must not run.
+    if (stream.destroyed) sendToPeer(SSH.close);
+    for (const request of requests) sendToPeer(SSH.request, ...request);
+    opened.resolve();
+  };
+
+  const handleRequest = (reader: Reader): void => {
+    const name = reader.string().toString();
+    const wantsReply = reader.byte();
+    if (name === 'exit-status') exitCode = Math.min(255, reader.uint32());
+    // With ClientAliveInterval, sshd sends keepalive requests on a channel, and disconnects without a reply.
+    if (wantsReply) sendToPeer(SSH.failure);
+  };
+
+  /** The handlers by message number. Other messages are ignored. */
+  const handlers: Readonly<Record<number, (reader: Reader) => void>> = {
+    [SSH.confirmation]: handleConfirmation,
+    [SSH.openFailure]: (reader) =>
+      end({ refusal: { code: reader.uint32(), description: reader.string().toString() } }),
+    [SSH.windowAdjust]: (reader) => {
+      if (peer) peer.window += reader.uint32();
+    },
+    [SSH.data]: (reader) => deliver(stream, reader.string()),
+    [SSH.extendedData]: (reader) => {
+      if (reader.uint32() === EXTENDED_DATA_STDERR) deliver(stderr, reader.string());
+    },
+    [SSH.eof]: endOutput,
+    [SSH.request]: handleRequest,
+    [SSH.failure]: () => {
+      exitCode = NOT_RUN;
+      deliver(stderr, Buffer.from('its sshd refuses to run a command\n'));
+      sendToPeer(SSH.close);
+    },
+    [SSH.close]: () => {
+      sendToPeer(SSH.close);
+      end({ exitCode: exitCode ?? 255 });
+    },
   };
 
   /** Returns true for the last message of the channel. Throws a `RangeError` for one that breaks the protocol. */
-  const receive = (message: number, from: Reader): boolean => {
-    const isAnswer = message === SSH.confirmation || message === SSH.openFailure;
-    if (isAnswer !== (peer === undefined)) throw new RangeError('a message is out of order');
-    if (message === SSH.confirmation) {
-      peer = { id: from.uint32(), window: from.uint32(), packet: Math.min(PACKET, from.uint32() || 1) };
-      // A command that was cancelled meanwhile must not run.
-      if (stream.destroyed) sendToPeer(SSH.close);
-      for (const request of requests) sendToPeer(SSH.request, ...request);
-      opened.resolve();
-    } else if (message === SSH.windowAdjust && peer) peer.window += from.uint32();
-    else if (message === SSH.data) take(stream, from.string());
-    else if (message === SSH.extendedData && from.uint32() === 1) take(stderr, from.string());
-    else if (message === SSH.eof) endOutput();
-    else if (message === SSH.request) {
-      const [name, wantsReply] = [from.string().toString(), from.byte()];
-      if (name === 'exit-status') exitCode = Math.min(255, from.uint32());
-      // With ClientAliveInterval, sshd sends keepalive requests on a channel, and disconnects without a reply.
-      if (wantsReply) sendToPeer(SSH.failure);
-    } else if (message === SSH.openFailure)
-      end({ refusal: { code: from.uint32(), words: from.string().toString() } });
-    else if (message === SSH.failure) {
-      exitCode = NOT_RUN;
-      take(stderr, Buffer.from('its sshd refuses to run a command\n'));
-    }
-    if (message === SSH.failure || message === SSH.close) sendToPeer(SSH.close);
-    if (message === SSH.close) end({ exitCode: exitCode ?? 255 });
-    resume?.();
+  const receive = (message: number, reader: Reader): boolean => {
+    const isOpenResponse = message === SSH.confirmation || message === SSH.openFailure;
+    if (isOpenResponse !== (peer === undefined)) throw new RangeError('a message is out of order');
+    handlers[message]?.(reader);
+    resumeWrite?.();
     return message === SSH.close || message === SSH.openFailure;
   };
   /** Handles a lost connection. A command that has already sent EOF and its exit code still counts as completed. */
-  const lose = (): void => end(hasEof && exitCode !== undefined ? { exitCode } : {});
-  return { channel: { stream, stderr, opened: opened.promise, ended: ended.promise }, receive, lose, end };
+  const handleDisconnect = (): void => end(hasEof && exitCode !== undefined ? { exitCode } : {});
+  return {
+    channel: { stream, stderr, opened: opened.promise, ended: ended.promise },
+    receive,
+    handleDisconnect,
+    end,
+  };
 };
 
 /** Connects to the master. The mux ends with the master or at the first protocol violation. Never throws. */
 export const createMux = (controlPath: string) => {
   const socket = connect(controlPath).on('error', () => {});
   const channels = new Map<number, ReturnType<typeof createChannel>>();
-  const greetings: number[] = [MUX.hello, MUX.proxy];
+  const expectedGreetings: number[] = [MUX.hello, MUX.proxyReply];
   let lastId = 0;
   let refusals = 0;
-  let rest: Buffer = Buffer.alloc(0);
+  let unparsed: Buffer = Buffer.alloc(0);
   let fault: string | undefined;
 
   // An unencrypted packet is a length, a padding length of 0, and the payload.
   const send: Send = (type, ...fields) =>
     void socket.write(encode([Buffer.concat([Buffer.of(0, type), encode(fields)])]));
-  socket.write(encode([encode([MUX.hello, MUX.version]), encode([MUX.askProxy, 0])]));
+  socket.write(encode([encode([MUX.hello, MUX.version]), encode([MUX.proxyRequest, 0])]));
 
-  const receive = (from: Reader): void => {
-    if (greetings.length > 0) {
-      if (from.uint32() !== greetings.shift()) throw new RangeError('this ssh is older than OpenSSH 7.4');
+  const receive = (reader: Reader): void => {
+    if (expectedGreetings.length > 0) {
+      if (reader.uint32() !== expectedGreetings.shift())
+        throw new RangeError('this ssh is older than OpenSSH 7.4');
       return;
     }
-    const [, message, id] = [from.byte(), from.byte(), from.uint32()];
+    reader.byte(); // Skips the padding length.
+    const message = reader.byte();
+    const id = reader.uint32();
     if (message === SSH.openFailure) refusals += 1;
-    if (channels.get(id)?.receive(message, from)) channels.delete(id);
+    if (channels.get(id)?.receive(message, reader)) channels.delete(id);
     if (channels.size > CHANNELS_MAX || socket.writableLength > UNREAD_MAX)
       throw new RangeError('the node does not keep up');
   };
   socket.on('data', (chunk: Buffer) => {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    unparsed = unparsed.length === 0 ? chunk : Buffer.concat([unparsed, chunk]);
     try {
-      while (rest.length >= 4) {
-        const end = 4 + rest.readUInt32BE();
+      while (unparsed.length >= 4) {
+        const end = 4 + unparsed.readUInt32BE();
         if (end > MESSAGE_MAX) throw new RangeError('a message is too long');
-        if (end > rest.length) return;
-        const message = rest.subarray(4, end);
-        rest = rest.subarray(end);
+        if (end > unparsed.length) return;
+        const message = unparsed.subarray(4, end);
+        unparsed = unparsed.subarray(end);
         receive(readerOf(message));
       }
     } catch (error) {
@@ -233,14 +278,14 @@ export const createMux = (controlPath: string) => {
   });
 
   return {
-    open: (ask: ChannelAsk): Channel => {
-      const { channel, ...inner } = createChannel(send, ask);
-      if (socket.destroyed) inner.lose();
-      else if (ask.isOverLimit) inner.end({ refusal: { code: 0, words: '' } });
+    open: (request: ChannelAsk): Channel => {
+      const { channel, ...controls } = createChannel(send, request);
+      if (socket.destroyed) controls.handleDisconnect();
+      else if (request.isOverLimit) controls.end({ refusal: { code: 0, description: '' } });
       else {
         lastId = (lastId + 1) >>> 0;
-        channels.set(lastId, { channel, ...inner });
-        send(SSH.open, ask.type, lastId, WINDOW, PACKET, ...(ask.fields ?? []));
+        channels.set(lastId, { channel, ...controls });
+        send(SSH.open, request.type, lastId, WINDOW_BYTES, PACKET_BYTES, ...(request.fields ?? []));
       }
       return channel;
     },
@@ -249,7 +294,7 @@ export const createMux = (controlPath: string) => {
     /** Resolves when no channel can be opened any more; with the reason, unless the master has simply ended. */
     ended: new Promise<string | undefined>((resolve) => {
       socket.on('close', () => {
-        for (const { lose } of channels.values()) lose();
+        for (const { handleDisconnect } of channels.values()) handleDisconnect();
         resolve(fault);
       });
     }),

@@ -43,7 +43,7 @@ const isRefusedLogin = (kind: SshFailureKind): boolean =>
   kind === 'auth' || kind === 'asks' || kind === 'agent' || kind === 'expired';
 
 /** True for failures that need a fix: they persist although the host is up. */
-const isLasting = (kind: SshFailureKind): boolean =>
+const needsFix = (kind: SshFailureKind): boolean =>
   isRefusedLogin(kind) ||
   kind === 'host-key-changed' ||
   kind === 'host-key-unknown' ||
@@ -51,49 +51,49 @@ const isLasting = (kind: SshFailureKind): boolean =>
   kind === 'no-client';
 
 /** A tunnel that has connected or reported an error before is more likely to wait for a host that reboots. */
-const nextTunnelPauseMs = (before: Tries | undefined): number => {
-  if (before === undefined) return TUNNEL_PAUSE_MS.atStart;
-  if (before.tunnelPauseMs === undefined) return TUNNEL_PAUSE_MS.afterOtherFailure;
-  return Math.min(TUNNEL_PAUSE_MS.max, 2 * before.tunnelPauseMs);
+const nextTunnelPauseMs = (previous: Tries | undefined): number => {
+  if (previous === undefined) return TUNNEL_PAUSE_MS.atStart;
+  if (previous.tunnelPauseMs === undefined) return TUNNEL_PAUSE_MS.afterOtherFailure;
+  return Math.min(TUNNEL_PAUSE_MS.max, 2 * previous.tunnelPauseMs);
 };
 
 export const failedAgain = (
-  before: Tries | undefined,
+  previous: Tries | undefined,
   { kind, mayAwaitSignOn }: Pick<SshFailure, 'kind' | 'mayAwaitSignOn'>,
   nowMs: number,
 ): Tries => {
-  const isNew = before?.kind !== kind;
-  const upSinceMs = isNew && kind === 'refused' ? nowMs : before?.upSinceMs;
+  const isNewKind = previous?.kind !== kind;
+  const upSinceMs = isNewKind && kind === 'refused' ? nowMs : previous?.upSinceMs;
   // A new kind of failure on a host that is coming up is progress, so the count restarts.
-  const count = isNew && upSinceMs !== undefined ? 1 : (before?.count ?? 0) + 1;
-  const wasAway = before?.wasAway === true || NETWORK_FAILURES.includes(kind);
-  const refusals = (before?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
+  const count = isNewKind && upSinceMs !== undefined ? 1 : (previous?.count ?? 0) + 1;
+  const wasAway = previous?.wasAway === true || NETWORK_FAILURES.includes(kind);
+  const refusals = (previous?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
   return {
     kind,
     count,
     upSinceMs,
     wasAway,
     refusals,
-    ...(mayAwaitSignOn && { tunnelPauseMs: nextTunnelPauseMs(before) }),
+    ...(mayAwaitSignOn && { tunnelPauseMs: nextTunnelPauseMs(previous) }),
   };
 };
 
 /** Resets the backoff because the host answered a check; undefined if the failure needs a fix first. */
-export const retryNow = (tries: Tries, nowMs: number): Tries | undefined =>
-  isLasting(tries.kind) ? undefined : { ...tries, count: 0, upSinceMs: nowMs };
+export const retryNow = (state: Tries, nowMs: number): Tries | undefined =>
+  needsFix(state.kind) ? undefined : { ...state, count: 0, upSinceMs: nowMs };
 
 /**
  * Returns the delay before the next attempt, ms. Undefined after a refused login, because fail2ban and pam_faillock
  * count those and lock the operator out. Only a host that was unreachable gets a few more attempts with the key.
  */
-export const retryDelayMs = (tries: Tries, nowMs: number): number | undefined => {
-  const { kind, count, upSinceMs, wasAway, refusals = 0 } = tries;
+export const retryDelayMs = (state: Tries, nowMs: number): number | undefined => {
+  const { kind, count, upSinceMs, wasAway, refusals = 0 } = state;
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
   if (isRefusedLogin(kind)) return kind === 'auth' && wasAway ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
-  if (tries.tunnelPauseMs !== undefined) return tries.tunnelPauseMs;
+  if (state.tunnelPauseMs !== undefined) return state.tunnelPauseMs;
   // An initrd may run tinyssh until the disks are unlocked.
   if (kind === 'unsupported') return BOOT_MS;
   if (isBooting && kind === 'refused') return FIRST_RETRY_MS;
-  const slowestMs = isBooting && !isLasting(kind) ? SLOWEST_BOOT_RETRY_MS : SLOWEST_RETRY_MS;
+  const slowestMs = isBooting && !needsFix(kind) ? SLOWEST_BOOT_RETRY_MS : SLOWEST_RETRY_MS;
   return Math.min(slowestMs, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, count - 1), 10));
 };

@@ -12,7 +12,7 @@ type Killable = { readonly kill: () => boolean };
 
 const children = new Set<Killable>();
 process.on('exit', () => {
-  for (const one of children) one.kill();
+  for (const child of children) child.kill();
 });
 
 /**
@@ -33,9 +33,9 @@ export const endWithUs = (child: Killable, ended: Promise<unknown>): void => {
  * group is not signalled, because it may contain a browser that the ProxyCommand has opened.
  */
 export const endSsh = (ssh: Killable & { readonly pid?: number | undefined }): void => {
-  const listed = tryRead(() => readFileSync(`/proc/${ssh.pid}/task/${ssh.pid}/children`, 'utf8'));
-  if (!ssh.kill() || !listed.ok) return;
-  for (const pid of listed.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid), 'SIGHUP'));
+  const childPids = tryRead(() => readFileSync(`/proc/${ssh.pid}/task/${ssh.pid}/children`, 'utf8'));
+  if (!ssh.kill() || !childPids.ok) return;
+  for (const pid of childPids.value.match(/\d+/gu) ?? []) tryRead(() => process.kill(Number(pid), 'SIGHUP'));
 };
 
 let lastTurn: Promise<unknown> = Promise.resolve();
@@ -93,20 +93,21 @@ export const SSH_ENVIRONMENT = { LC_ALL: 'C' } as const;
 /** Keeps the first `maxBytes` of a pipe and drops the rest. */
 export const createCollector = (maxBytes: number) => {
   const chunks: Uint8Array[] = [];
-  let kept = 0;
-  let full = false;
+  let keptBytes = 0;
+  let isFull = false;
   return {
     take: (chunk: Uint8Array) => {
-      const free = maxBytes - kept;
-      if (chunk.length > free) full = true;
-      if (free <= 0) return;
-      const part = chunk.length > free ? chunk.subarray(0, free) : chunk;
+      const freeBytes = maxBytes - keptBytes;
+      if (chunk.length > freeBytes) isFull = true;
+      if (freeBytes <= 0) return;
+      const part = chunk.length > freeBytes ? chunk.subarray(0, freeBytes) : chunk;
       chunks.push(part);
-      kept += part.length;
+      keptBytes += part.length;
     },
     // The limit may cut a character in half: streaming mode omits it instead of garbling it.
-    text: () => new TextDecoder('utf-8', { ignoreBOM: true }).decode(Buffer.concat(chunks), { stream: full }),
-    full: () => full,
+    text: () =>
+      new TextDecoder('utf-8', { ignoreBOM: true }).decode(Buffer.concat(chunks), { stream: isFull }),
+    full: () => isFull,
   };
 };
 
@@ -137,11 +138,11 @@ export const openProcess = async (
   endWithUs(subprocess, subprocess);
   const { stdin, stdout, stderr, nodeChildProcess: child } = subprocess;
   // The children of a killed shell keep its pipes open. Close the pipes, as happens on a node when ssh ends.
-  child.once('exit', (_code, endedBy) => {
+  child.once('exit', (_code, exitSignal) => {
     const closePipes = (): void => {
       for (const pipe of child.stdio) pipe?.destroy();
     };
-    if (file === 'sh' && endedBy !== null) closePipes();
+    if (file === 'sh' && exitSignal !== null) closePipes();
     // A ProxyCommand may outlive its ssh, and keep stderr open.
     if (file === 'ssh') void ended.then(afterServed(LINGER_MS, closePipes));
   });
@@ -157,13 +158,13 @@ export const openProcess = async (
 
 /** Collects the stderr of a process. The returned function gives its beginning, sanitised. */
 export const keepStderr = ({ stderr }: OpenProcess): (() => string) => {
-  const kept = createCollector(STDERR_KEPT_CHARS);
-  stderr.on('data', kept.take);
-  return () => sanitiseBlock(kept.text(), STDERR_KEPT_CHARS);
+  const buffer = createCollector(STDERR_KEPT_CHARS);
+  stderr.on('data', buffer.take);
+  return () => sanitiseBlock(buffer.text(), STDERR_KEPT_CHARS);
 };
 
 /** Gives a process its input, reads and limits both pipes, and closes it at the deadline. Never rejects. */
-export const runToEnd = async (running: OpenProcess, options: ProcessOptions): Promise<ProcessResult> => {
+export const runToEnd = async (child: OpenProcess, options: ProcessOptions): Promise<ProcessResult> => {
   const { maxBytes, maxStderrChars = STDERR_KEPT_CHARS, clock, signal, lastLine } = options;
   const startedAt = clock.monotonic();
   const [output, errorOutput] = [createCollector(maxBytes), createCollector(maxBytes)];
@@ -171,26 +172,32 @@ export const runToEnd = async (running: OpenProcess, options: ProcessOptions): P
   let closedAs: ProcessResult['end'] | undefined;
   const closeAs = (end: ProcessResult['end']) => (): void => {
     closedAs ??= end;
-    running.close();
+    child.close();
   };
   let tail = '';
   let endLingering: (() => void) | undefined;
-  running.stdout.on('data', (chunk: Buffer) => {
+  child.stdout.on('data', (chunk: Buffer) => {
     output.take(chunk);
     if (lastLine === undefined) return;
     tail = (tail + chunk.toString('latin1')).slice(-lastLine.length - 2);
     endLingering?.();
     if (tail === `\n${lastLine}\n`) endLingering = afterServed(LINGER_MS, closeAs('exited'));
   });
-  running.stderr.on('data', errorOutput.take);
-  for (const pipe of options.endsWhenFull ? [running.stdout, running.stderr] : [])
-    pipe.on('data', () => (output.full() || errorOutput.full()) && closeAs('exited')());
-  running.stdin.end(options.input);
+  child.stderr.on('data', errorOutput.take);
+  if (options.endsWhenFull) {
+    const closeAsComplete = closeAs('exited');
+    const closeIfFull = (): void => {
+      if (output.full() || errorOutput.full()) closeAsComplete();
+    };
+    child.stdout.on('data', closeIfFull);
+    child.stderr.on('data', closeIfFull);
+  }
+  child.stdin.end(options.input);
   const endDeadline = afterServed(options.timeoutMs, closeAs('timeout'));
   const cancel = closeAs('cancelled');
   signal?.addEventListener('abort', cancel);
   if (signal?.aborted) cancel();
-  const { exitCode, reason } = await running.ended;
+  const { exitCode, reason } = await child.ended;
   signal?.removeEventListener('abort', cancel);
   endDeadline();
   endLingering?.();

@@ -4,9 +4,9 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 
 const READ_CHARS = 8192;
 const QUOTED_CHARS = 300;
-const LINK = /\bhttps?:\/\/\S/u;
-/** Every marker in an answer begins like this. */
-const MARK = 'plasmatop:';
+const URL_PATTERN = /\bhttps?:\/\/\S/u;
+/** plasmatop's commands print marker lines with this prefix, to separate the parts of their output. */
+const MARKER_PREFIX = 'plasmatop:';
 
 /** Flattens a banner to one line without its decorative frame. Keeps the last 300 characters up to its last URL. */
 export const quoted = (text: string): string => {
@@ -15,22 +15,23 @@ export const quoted = (text: string): string => {
     .split('\n')
     .map((line) => sanitiseLine(line, QUOTED_CHARS).replace(/^[#*|\s]+/u, ''))
     .filter((line) => /[\p{L}\p{N}]/u.test(line));
-  const joined = lines.slice(0, lines.findLastIndex((line) => LINK.test(line)) + 1 || undefined).join(' ');
+  const lastUrlIndex = lines.findLastIndex((line) => URL_PATTERN.test(line));
+  const joined = (lastUrlIndex < 0 ? lines : lines.slice(0, lastUrlIndex + 1)).join(' ');
   return joined.length > QUOTED_CHARS ? `…${joined.slice(1 - QUOTED_CHARS)}` : joined;
 };
 
 /** The last line of a login that got as far as the banner. Through a proxy the peer is always UNKNOWN. */
-const LATE_END =
+const FAILURE_AFTER_BANNER =
   /: Permission denied \(|^(?:Connection (?:closed|reset) by|Disconnected from) (?!UNKNOWN)\S+ port |^Connection to \S+ port \d+ timed out/u;
 /** The messages of ssh itself during a login. */
-const OWN =
+const SSH_MESSAGE =
   /^(?:Received disconnect|Connection timed out during|kex_exchange_ident|Warning: Permanently|Load key|sign_and_send|no such identity|Permissions 0|It is required|This private key|@ +WARNING)/u;
 /** The three lines with which OpenSSH 10.1 and later warn of an old key exchange. */
 const QUANTUM_WARNING =
   /^\*\* (?:WARNING: connection is not using a post-quantum|This session may be vulnerable to "store now|The server may need to be upgraded\. See )/u;
-const PROXY_END = /^(?:Connection (?:closed|reset) by|Disconnected from) UNKNOWN port /u;
+const CLOSED_THROUGH_PROXY = /^(?:Connection (?:closed|reset) by|Disconnected from) UNKNOWN port /u;
 /** The messages of ssh, or of the ssh of a proxy, when the host was not reached. */
-const EARLY =
+const FAILURE_BEFORE_BANNER =
   /^(?:(?:kex|ssh)_exchange_ident|banner exchange|channel \d|[Ss]tdio forwarding|ssh: |mux_client|Control socket|Host key verification failed\.|plasmatop: )|: Permission denied \(/u;
 
 /** Splits the stderr of a login into ssh's own lines and the host's banner. `hasFailed` is true if ssh gave up. */
@@ -39,26 +40,37 @@ export const splitBanner = (
   hasFailed: boolean,
 ): { readonly own: string; readonly banner: string } => {
   const lines = stderr.trimEnd().split('\n');
-  const last = lines.at(-1) ?? '';
+  const lastLine = lines.at(-1) ?? '';
   // This may mistake a proxy's output for a banner. The login test after a closed connection corrects that.
-  const isLate = LATE_END.test(last) || (PROXY_END.test(last) && !lines.some((line) => EARLY.test(line)));
-  if (hasFailed && !isLate) return { own: stderr, banner: '' };
-  const { own = [], banner = [] } = Object.groupBy(lines, (line) =>
-    [OWN, QUANTUM_WARNING, LATE_END, PROXY_END].some((pattern) => pattern.test(line)) ? 'own' : 'banner',
+  const hasReachedBanner =
+    FAILURE_AFTER_BANNER.test(lastLine) ||
+    (CLOSED_THROUGH_PROXY.test(lastLine) && !lines.some((line) => FAILURE_BEFORE_BANNER.test(line)));
+  if (hasFailed && !hasReachedBanner) return { own: stderr, banner: '' };
+  const { log = [], banner = [] } = Object.groupBy(lines, (line) =>
+    [SSH_MESSAGE, QUANTUM_WARNING, FAILURE_AFTER_BANNER, CLOSED_THROUGH_PROXY].some((pattern) =>
+      pattern.test(line),
+    )
+      ? 'log'
+      : 'banner',
   );
-  return { own: own.join('\n'), banner: quoted(banner.join('\n')) };
+  return { own: log.join('\n'), banner: quoted(banner.join('\n')) };
 };
 
 /** Appends the banner to the failure of a refused or timed-out login, because the banner may give the reason. */
 export const withBanner = (failure: SshFailure, banner: string): SshFailure => {
   if (banner === '' || !['auth', 'asks', 'timeout'].includes(failure.kind)) return failure;
-  const awaited = failure.kind === 'timeout' ? awaitedApproval(banner) : undefined;
-  return awaited ?? { ...failure, detail: `${failure.detail.replace(/\.$/u, '')}; login banner: ${banner}` };
+  const approvalFailure = failure.kind === 'timeout' ? awaitedApproval(banner) : undefined;
+  return (
+    approvalFailure ?? {
+      ...failure,
+      detail: `${failure.detail.replace(/\.$/u, '')}; login banner: ${banner}`,
+    }
+  );
 };
 
 /** Returns the `approval` failure for a login that hangs after this banner; undefined if the banner has no URL. */
 export const awaitedApproval = (banner: string): SshFailure | undefined =>
-  LINK.test(banner)
+  URL_PATTERN.test(banner)
     ? {
         kind: 'approval',
         detail: `the login is waiting; login banner: ${banner}`,
@@ -67,19 +79,19 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
     : undefined;
 
 /**
- * Stops the retries of a tunnel that waited for a sign-on, because each start may open another browser tab. `awaited`
+ * Stops the retries of a tunnel that waited for a sign-on, because each start may open another browser tab. `output`
  * is the tunnel's output before it waited. A URL alone is not enough, because it may point to a manual.
  */
-export const missedSignOn = (failure: SshFailure, awaited: string): SshFailure => {
-  if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(awaited)) return failure;
-  const detail = `the ProxyCommand waited for a sign-on, and said: ${awaited}`;
+export const missedSignOn = (failure: SshFailure, output: string): SshFailure => {
+  if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(output)) return failure;
+  const detail = `the ProxyCommand waited for a sign-on, and said: ${output}`;
   return { kind: 'asks', detail, remedy: 'type :log in to start it again, and follow its link' };
 };
 
 /** Builds a failure for output that has none of the expected markers; undefined if it has a marker or no text. */
-export const saidInstead = (printed: string): SshFailure | undefined => {
+export const saidInstead = (output: string): SshFailure | undefined => {
   // Very long output is not a message for the operator.
-  const message = printed.includes(MARK) || printed.length > READ_CHARS ? '' : quoted(printed);
+  const message = output.includes(MARKER_PREFIX) || output.length > READ_CHARS ? '' : quoted(output);
   if (message === '') return undefined;
   return {
     kind: 'no-commands',
@@ -96,10 +108,11 @@ export const saidInstead = (printed: string): SshFailure | undefined => {
 export const createNoiseFilter = (): ((line: string, stdout: string) => string) => {
   let noise = '';
   return (line, stdout) => {
-    const mark = line.includes(`echo ${MARK}`) ? stdout.indexOf(MARK) : -1;
+    const markerIndex = line.includes(`echo ${MARKER_PREFIX}`) ? stdout.indexOf(MARKER_PREFIX) : -1;
     // A reused session prints the noise only once, so the last known noise is kept.
-    if (mark > 0) noise = stdout.slice(stdout.lastIndexOf('\n', mark) + 1, mark) || noise;
-    const at = noise === '' ? -1 : `\n${stdout}`.indexOf(`\n${noise}`);
-    return at < 0 ? stdout : stdout.slice(0, at) + stdout.slice(at + noise.length);
+    if (markerIndex > 0)
+      noise = stdout.slice(stdout.lastIndexOf('\n', markerIndex) + 1, markerIndex) || noise;
+    const noiseIndex = noise === '' ? -1 : `\n${stdout}`.indexOf(`\n${noise}`);
+    return noiseIndex < 0 ? stdout : stdout.slice(0, noiseIndex) + stdout.slice(noiseIndex + noise.length);
   };
 };

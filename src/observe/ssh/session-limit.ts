@@ -8,8 +8,8 @@ import { waitAtMost } from './wait.ts';
  * The purposes of long-lived sessions, in the order in which they are closed to make room: a preview, the journal feed,
  * the D-Bus feed, the shell that the collectors share, and views that the operator has opened.
  */
-const USES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
-export type Use = (typeof USES)[number];
+const PURPOSES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
+export type Use = (typeof PURPOSES)[number];
 
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */
 const SETTLE_MS = 1000;
@@ -22,38 +22,39 @@ export const FEW_SESSIONS: SshFailure = {
 
 /** Tracks the sessions of one connection, and closes those that matter least when sshd refuses another. */
 export const createSessionLimit = (clock: Clock) => {
-  const held = new Set<{ readonly use: Use; readonly close: () => void }>();
-  const closed = new Set<Use>();
+  const openSessions = new Set<{ readonly use: Use; readonly close: () => void }>();
+  const disabledPurposes = new Set<Use>();
   let lastEvictionMs = Number.NEGATIVE_INFINITY;
-  let waiting = Promise.withResolvers<void>();
+  let nextSessionEnd = Promise.withResolvers<void>();
   return {
     /** True if sessions for this purpose are disabled for the rest of the connection. */
-    isClosedTo: (use: Use): boolean => closed.has(use),
+    isClosedTo: (use: Use): boolean => disabledPurposes.has(use),
     /** Registers an open session; the returned function is called when it has ended. */
     hold: (use: Use, close: () => void): (() => void) => {
       const session = { use, close };
-      held.add(session);
-      return () => void held.delete(session);
+      openSessions.add(session);
+      return () => void openSessions.delete(session);
     },
     /** Closes the least important sessions after sshd has refused one, for a command or for the purpose `refused`. */
     refused: (refused?: Use): void => {
       if (clock.monotonic() - lastEvictionMs < SETTLE_MS) return;
-      const isWanted = (use: Use): boolean => use === refused || [...held].some((one) => one.use === use);
-      const next = USES.find((use) => !closed.has(use) && isWanted(use));
-      if (next === undefined) return;
+      const isWanted = (use: Use): boolean =>
+        use === refused || [...openSessions].some((session) => session.use === use);
+      const evictedPurpose = PURPOSES.find((use) => !disabledPurposes.has(use) && isWanted(use));
+      if (evictedPurpose === undefined) return;
       lastEvictionMs = clock.monotonic();
       // The operator's own sessions are opened again as soon as a session is free.
-      if (next !== 'view') closed.add(next);
-      for (const { use, close } of held) if (use === next) close();
+      if (evictedPurpose !== 'view') disabledPurposes.add(evictedPurpose);
+      for (const { use, close } of openSessions) if (use === evictedPurpose) close();
     },
     /** Must be called when sshd has closed a session. */
     ended: (): void => {
-      waiting.resolve();
-      waiting = Promise.withResolvers();
+      nextSessionEnd.resolve();
+      nextSessionEnd = Promise.withResolvers();
     },
     /** Resolves when a session may be free: one has ended, or some time has passed. */
     free: async (): Promise<void> => {
-      await waitAtMost(waiting.promise, SETTLE_MS);
+      await waitAtMost(nextSessionEnd.promise, SETTLE_MS);
     },
   };
 };

@@ -9,14 +9,15 @@ import { waitAtMost } from './wait.ts';
 
 /** Marks the end of each answer, on a line of its own with the exit code. */
 export const OVER = 'plasmatop:over';
-const ENDS_WITH_OVER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
+const ENDS_WITH_MARKER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
 const TAIL_CHARS = OVER.length + 6;
 
 /** A command waits this long for the commands before it, and then gets its own session. */
-const TURN_MS = 300;
+const QUEUE_WAIT_MS = 300;
 
 export const SHARED_SHELL = remoteCommand([
-  ...['sh', '-c'],
+  'sh',
+  '-c',
   `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${OVER} $code; done`,
 ]);
 
@@ -44,12 +45,15 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
       const output = createCollector(maxBytes);
       const errorOutput = createCollector(STDERR_KEPT_CHARS);
       let tail = '';
-      const take = (chunk: Buffer): void => {
+      const onOutput = (chunk: Buffer): void => {
         output.take(chunk);
         tail = (tail + chunk.subarray(-TAIL_CHARS).toString('latin1')).slice(-TAIL_CHARS);
-        const answered = settle;
+        const settleOfThisCommand = settle;
         // Text that was printed on stderr just before may be read in the same turn of the event loop.
-        if (ENDS_WITH_OVER.test(tail)) setImmediate(() => settle === answered && settle?.('exited'));
+        if (ENDS_WITH_MARKER.test(tail))
+          setImmediate(() => {
+            if (settle === settleOfThisCommand) settle?.('exited');
+          });
       };
       const cancel = (): void => settle?.('cancelled');
       const endDeadline = afterServed(timeoutMs, () => settle?.('timeout'));
@@ -59,13 +63,13 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
         signal?.removeEventListener('abort', cancel);
         stderr.off('data', errorOutput.take);
         // Pausing the stream stops the node from sending more between two requests.
-        stdout.off('data', take).pause();
+        stdout.off('data', onOutput).pause();
         // The late remainder of this answer would be mistaken for the next answer.
         if (end !== 'exited') close();
         resolve(
           end && {
-            exitCode: Number(ENDS_WITH_OVER.exec(tail)?.[1] ?? 0),
-            stdout: output.text().replace(ENDS_WITH_OVER, ''),
+            exitCode: Number(ENDS_WITH_MARKER.exec(tail)?.[1] ?? 0),
+            stdout: output.text().replace(ENDS_WITH_MARKER, ''),
             stderr: sanitiseBlock(errorOutput.text(), STDERR_KEPT_CHARS),
             truncated: output.full(),
             end,
@@ -77,7 +81,7 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
       if (signal?.aborted) return cancel();
       signal?.addEventListener('abort', cancel, { once: true });
       stderr.on('data', errorOutput.take);
-      stdout.on('data', take).resume();
+      stdout.on('data', onOutput).resume();
       stdin.write(`${line}\n`);
     });
 };
@@ -88,29 +92,29 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
  */
 export const createSharedShell = (start: (line: string) => OpenProcess): RunLine => {
   let session: RunLine | undefined;
-  let busy: Promise<void> | undefined;
+  let runningCommand: Promise<void> | undefined;
   /** The node does not allow the shell, for example because of a forced command. */
   let isRefused = false;
-  let hasAnswered = false;
+  let hasResponded = false;
   return async (line, options) => {
-    const untilMs = options.clock.served() + TURN_MS;
-    while (busy !== undefined) {
-      const waited = await waitAtMost(busy, untilMs - options.clock.served(), options.signal);
+    const untilMs = options.clock.served() + QUEUE_WAIT_MS;
+    while (runningCommand !== undefined) {
+      const waited = await waitAtMost(runningCommand, untilMs - options.clock.served(), options.signal);
       if (waited.kind !== 'value') return undefined;
     }
     if (isRefused || line.includes('\n')) return undefined;
-    const turn = Promise.withResolvers<void>();
-    busy = turn.promise;
+    const completion = Promise.withResolvers<void>();
+    runningCommand = completion.promise;
     try {
       session ??= createSession(start(SHARED_SHELL));
-      const ran = await session(line, options);
-      if (ran?.end !== 'exited') session = undefined;
-      hasAnswered ||= ran?.end === 'exited';
-      isRefused = ran === undefined && !hasAnswered;
-      return ran;
+      const result = await session(line, options);
+      if (result?.end !== 'exited') session = undefined;
+      hasResponded ||= result?.end === 'exited';
+      isRefused = result === undefined && !hasResponded;
+      return result;
     } finally {
-      busy = undefined;
-      turn.resolve();
+      runningCommand = undefined;
+      completion.resolve();
     }
   };
 };

@@ -8,7 +8,7 @@ import { DETACHED } from './run.ts';
  * directory. It signals no process, because a pid may have been reused. It ignores ssh_config, so that nothing in it is
  * run; ssh requires a host name, but does not use it.
  */
-const SCRIPT = `
+const CLEANUP_SCRIPT = `
 while read -r _; do :; done
 for socket in [0-9]*; do
   [ ! -S "$socket" ] || ssh -F none -S "$socket" -O exit -- node &
@@ -17,8 +17,8 @@ wait
 rm -f [0-9]*
 rmdir -- "$PWD"`;
 
-const run = (directory: string, input: 'pipe' | 'ignore'): (() => void) => {
-  const child = spawn('sh', ['-c', SCRIPT], {
+const spawnCleanup = (directory: string, input: 'pipe' | 'ignore'): (() => void) => {
+  const child = spawn('sh', ['-c', CLEANUP_SCRIPT], {
     cwd: directory,
     stdio: [input, 'ignore', 'ignore'],
     ...DETACHED,
@@ -34,9 +34,9 @@ const run = (directory: string, input: 'pipe' | 'ignore'): (() => void) => {
  * Starts a process that ends all connections with sockets in `directory` as soon as this process has ended, however
  * that happens. Returns the function that stops it.
  */
-export const guardConnections = (directory: string): (() => void) => run(directory, 'pipe');
+export const guardConnections = (directory: string): (() => void) => spawnCleanup(directory, 'pipe');
 
 /** Closes the connections of consoles that were killed together with their guard process. Never rejects. */
 export const sweepConnections = async (runtimeDir: string, prefix: string): Promise<void> => {
-  for (const directory of await abandonedDirectories(runtimeDir, prefix)) run(directory, 'ignore');
+  for (const directory of await abandonedDirectories(runtimeDir, prefix)) spawnCleanup(directory, 'ignore');
 };

@@ -90,12 +90,12 @@ export type Link = {
   /**
    * Starts a long-running command over the current connection, and fails at once if there is none. The command does not
    * count towards `maxChannels`, but does count towards sshd's MaxSessions. If sessions run short, it may be closed,
-   * depending on `use` (see session-limit.ts).
+   * depending on `purpose` (see session-limit.ts).
    */
-  readonly open: (command: readonly string[], use?: Use) => Promise<Opened>;
+  readonly open: (command: readonly string[], purpose?: Use) => Promise<Opened>;
   /**
    * Opens a TCP connection from the node to a port. This does not count towards sshd's MaxSessions. The signal cancels
    * an attempt, but does not close an open connection.
    */
-  readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
+  readonly forward: (destination: Destination, signal: AbortSignal) => Promise<Forwarded>;
 };

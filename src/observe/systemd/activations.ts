@@ -29,9 +29,9 @@ const UNIT_LINK = /^(?:[^/ ]+\.wants\/)?(\w[\w:.@-]{0,80}\.(?:service|timer|sock
 /** A NixOS system, by its path in the store, and a time on the node's clock, ms. */
 type SystemAt = { readonly system: string; readonly atMs: number };
 type SystemLink = SystemAt & { readonly name: string; readonly generation: number };
-const byTime = (one: SystemAt, other: SystemAt): number => one.atMs - other.atMs;
+const byTime = (a: SystemAt, b: SystemAt): number => a.atMs - b.atMs;
 
-const linkIn = (line: string): SystemLink | [] => {
+const parseSymlink = (line: string): SystemLink | [] => {
   const [, seconds, name = '', system] = LINK.exec(line) ?? [];
   const generation = Number(/^system-(\d{1,9})-link$/u.exec(name)?.[1] ?? 0);
   return system ? { name, generation, system, atMs: Math.floor(Number(seconds) * 1000) } : [];
@@ -44,14 +44,17 @@ const historyIn = (records: readonly JournalRecord[], generations: readonly Syst
   );
   const switches = entries.flatMap(({ text, atMs }, index) => {
     const system = SWITCH.exec(text)?.[1];
-    const end = entries.slice(0, index).findLast((later) => system && later.text.includes(system));
-    return system ? { system, atMs, endMs: end && !SWITCH.test(end.text) ? end.atMs : atMs } : [];
+    const endEntry = entries.slice(0, index).findLast((later) => system && later.text.includes(system));
+    return system
+      ? { system, atMs, endMs: endEntry && !SWITCH.test(endEntry.text) ? endEntry.atMs : atMs }
+      : [];
   });
-  const saved = switches.filter(({ system }) => generations.some((one) => one.system === system));
-  const chosen = [...generations, ...saved].toSorted(byTime);
+  const savedSwitches = switches.filter(({ system }) => generations.some((entry) => entry.system === system));
+  const bootDefaults = [...generations, ...savedSwitches].toSorted(byTime);
+  // The entries are newest first, so this keeps the oldest entry of each boot before the current one.
   const boots = entries
     .filter(({ boot }, index) => boot !== entries[0]?.boot && boot !== entries[index + 1]?.boot)
-    .map(({ atMs }) => ({ atMs, system: chosen.findLast((one) => one.atMs < atMs)?.system ?? '' }));
+    .map(({ atMs }) => ({ atMs, system: bootDefaults.findLast((entry) => entry.atMs < atMs)?.system ?? '' }));
   return { switches, boots, oldestMs: entries.at(-1)?.atMs ?? Infinity };
 };
 
@@ -59,13 +62,13 @@ const historyIn = (records: readonly JournalRecord[], generations: readonly Syst
  * The command that returns to a system. `--rollback` selects the generation below the default one, which is the wrong
  * one after `test`, `boot` or a rollback.
  */
-const commandTo = (system: string, generations: readonly SystemLink[], defaultName = ''): string => {
-  const at = generations.findIndex(({ name }) => name === defaultName);
-  if (generations[at - 1]?.system === system) return 'nixos-rebuild switch --rollback';
-  if (generations[at]?.system === system) return `${PROFILE}/bin/switch-to-configuration test`;
-  const number = generations.findLast((one) => one.system === system)?.generation;
-  if (number === undefined) return `${system}/bin/switch-to-configuration test`;
-  return `nix-env -p ${PROFILE} --switch-generation ${number} && ${PROFILE}/bin/switch-to-configuration switch`;
+const rollbackCommand = (system: string, generations: readonly SystemLink[], defaultName = ''): string => {
+  const defaultIndex = generations.findIndex(({ name }) => name === defaultName);
+  if (generations[defaultIndex - 1]?.system === system) return 'nixos-rebuild switch --rollback';
+  if (generations[defaultIndex]?.system === system) return `${PROFILE}/bin/switch-to-configuration test`;
+  const generation = generations.findLast((entry) => entry.system === system)?.generation;
+  if (generation === undefined) return `${system}/bin/switch-to-configuration test`;
+  return `nix-env -p ${PROFILE} --switch-generation ${generation} && ${PROFILE}/bin/switch-to-configuration switch`;
 };
 
 /** Prints `PATH TARGET` for the links that the units of a system are made of. */
@@ -78,17 +81,34 @@ const unitsIn = (lines: Iterable<string>) =>
   new Set([...lines].flatMap((line) => UNIT_LINK.exec(line)?.[1] ?? []));
 
 /** The units that differ between two systems; undefined if the garbage collector has removed one of them. */
-const compare = async (shell: NodeShell, systems: Lines, watched: Lines) => {
+const compareSystems = async (shell: NodeShell, systems: Lines, watchedUnits: Lines) => {
   const listings = await Promise.all(systems.map((system) => shell.lines(unitLinksCommand(system))));
-  const [old, now] = listings.map((lines) => lines && new Set(lines));
-  if (!old || !now) return undefined;
-  const [differing, remaining] = [unitsIn(old.symmetricDifference(now)), unitsIn(now)];
+  const [oldLinks, newLinks] = listings.map((lines) => lines && new Set(lines));
+  if (!oldLinks || !newLinks) return undefined;
+  const [differingUnits, remainingUnits] = [
+    unitsIn(oldLinks.symmetricDifference(newLinks)),
+    unitsIn(newLinks),
+  ];
   // An update changes a hundred units, of which only the first are named.
-  const changed = [...new Set([...watched, ...differing])].filter(
-    (unit) => differing.has(unit) && remaining.has(unit),
+  const changed = [...new Set([...watchedUnits, ...differingUnits])].filter(
+    (unit) => differingUnits.has(unit) && remainingUnits.has(unit),
   );
-  return { changed, dropped: [...differing.difference(remaining)].sort() };
+  return { changed, dropped: [...differingUnits.difference(remainingUnits)].sort() };
 };
+
+/**
+ * Whether no other system can have run between these two. A generation that was created before the oldest journal entry
+ * may or may not have been activated.
+ */
+const isDirectSuccessor = (
+  previous: SystemAt,
+  next: SystemAt,
+  generations: readonly SystemLink[],
+  oldestEntryMs: number,
+): boolean =>
+  generations
+    .filter(({ atMs }) => atMs > previous.atMs && atMs < Math.min(next.atMs, oldestEntryMs))
+    .every(({ system }) => system === next.system);
 
 /** Caches the differing units by the paths of both systems, because a system in the store never changes. */
 export type ComparedSystems = Map<string, Activation['units']>;
@@ -100,34 +120,38 @@ export type ComparedSystems = Map<string, Activation['units']>;
 export const readActivations = async (
   shell: NodeShell,
   lines: Lines,
-  watched: Lines,
+  watchedUnits: Lines,
   sinceMs: number,
-  known: ComparedSystems,
+  cache: ComparedSystems,
 ) => {
-  const links = lines.flatMap(linkIn).sort((one, other) => one.generation - other.generation);
-  const named = (name: string) => links.find((one) => one.name === name);
-  const current = named('current-system');
+  const symlinks = lines.flatMap(parseSymlink).sort((a, b) => a.generation - b.generation);
+  const symlinkNamed = (name: string) => symlinks.find((entry) => entry.name === name);
+  const current = symlinkNamed('current-system');
   if (current === undefined) return undefined;
-  const generations = links.filter((one) => one.generation > 0);
-  const numberOf = (system: string) => links.findLast((one) => one.system === system)?.generation ?? 0;
+  const generations = symlinks.filter((entry) => entry.generation > 0);
+  const generationOf = (system: string) =>
+    symlinks.findLast((entry) => entry.system === system)?.generation ?? 0;
   const { switches, boots, oldestMs } = historyIn((await queryJournal(shell, QUERY)) ?? [], generations);
-  const linked = links.filter(({ name }) => name.endsWith('-system'));
-  const timeline = [...boots, ...switches, ...linked].filter((one) => SYSTEM.test(one.system));
+  const runningSystems = symlinks.filter(({ name }) => name.endsWith('-system'));
+  const timeline = [...boots, ...switches, ...runningSystems].filter((entry) => SYSTEM.test(entry.system));
+  timeline.sort(byTime);
   const activations: Activation[] = [];
-  for (const [index, { system, atMs }] of timeline.sort(byTime).entries()) {
-    const before = timeline[index - 1];
-    if (before === undefined || atMs < sinceMs) continue;
-    // A generation that was created before the oldest journal entry may or may not have been activated.
-    const isUnseen = (one: SystemAt) => one.atMs > before.atMs && one.atMs < Math.min(atMs, oldestMs);
-    const isSure = generations.filter(isUnseen).every((one) => one.system === system);
-    if (isSure && before.system === system) continue;
-    const both = [before.system, system];
-    if (isSure && !known.get(`${both}`)) known.set(`${both}`, await compare(shell, both, watched));
-    const units = isSure && known.get(`${both}`);
-    const isLast = timeline.slice(index).every((later) => later.system === system);
-    const undo = isLast ? commandTo(before.system, generations, named('system')?.system) : undefined;
-    const origin = units && { from: numberOf(before.system), units, undo };
-    activations.push({ kind: 'activation', atMs, to: numberOf(system), ...origin });
+  for (const [index, { system, atMs }] of timeline.entries()) {
+    const previous = timeline[index - 1];
+    if (previous === undefined || atMs < sinceMs) continue;
+    const isPreviousCertain = isDirectSuccessor(previous, { system, atMs }, generations, oldestMs);
+    if (isPreviousCertain && previous.system === system) continue;
+    const systemPair = [previous.system, system];
+    const cacheKey = systemPair.join();
+    if (isPreviousCertain && !cache.get(cacheKey))
+      cache.set(cacheKey, await compareSystems(shell, systemPair, watchedUnits));
+    const units = isPreviousCertain && cache.get(cacheKey);
+    const isStillActive = timeline.slice(index).every((later) => later.system === system);
+    const undo = isStillActive
+      ? rollbackCommand(previous.system, generations, symlinkNamed('system')?.system)
+      : undefined;
+    const origin = units && { from: generationOf(previous.system), units, undo };
+    activations.push({ kind: 'activation', atMs, to: generationOf(system), ...origin });
   }
   return { activations, switches, linkedMs: current.atMs };
 };

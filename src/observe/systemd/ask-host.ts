@@ -1,4 +1,7 @@
-/** Collects a node's disks, memory and load, and takes care not to pile up commands that hang there. */
+/**
+ * Collects a node's disks, memory and load. A `df` on a dead mount may hang for good, so the collector looks for such
+ * processes first, and does not start their commands again.
+ */
 import { isSilent } from '../../facts/host-samples.ts';
 import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
@@ -12,8 +15,8 @@ import { hasNoSignalSince } from './signal-feed.ts';
 const TIMEOUT_MS = 5000;
 const HANG_MS = HANG_S * 1000;
 /** Three rounds are enough to detect that `df` is busybox's, that it hangs, and at which mount. */
-const ROUNDS = 3;
-const PROCESSES_KEPT = 500;
+const MAX_ROUNDS = 3;
+const MAX_PROCESSES = 500;
 
 /** Lists the running disk commands and all mounts, without accessing any mount. */
 export const LOOK_PARTS = {
@@ -25,18 +28,18 @@ export const LOOK_PARTS = {
 type Survey = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
 const NOTHING_HANGS: Survey = { processes: [], mounts: [] };
 
-const survey = async (shell: NodeShell): Promise<Survey | undefined> => {
+const surveyNode = async (shell: NodeShell): Promise<Survey | undefined> => {
   const { ran, parts } = await shell.parts(LOOK_PARTS);
-  const processes = parts.begin.filter((line) => /^\d+ /u.test(line)).slice(0, PROCESSES_KEPT);
+  const processes = parts.begin.filter((line) => /^\d+ /u.test(line)).slice(0, MAX_PROCESSES);
   return ran.ok ? { processes, mounts: mountsToAsk(parts.mounts) } : undefined;
 };
 
 /** A process hangs only if it was also seen a while before, because another console may be running it just now. */
-const findHanging = async (shell: NodeShell, before: Survey): Promise<Survey | undefined> => {
-  const first = await survey(shell);
-  if (first === undefined || first.processes.every((line) => before.processes.includes(line))) return first;
+const findHanging = async (shell: NodeShell, previous: Survey): Promise<Survey | undefined> => {
+  const first = await surveyNode(shell);
+  if (first === undefined || first.processes.every((line) => previous.processes.includes(line))) return first;
   await pause(HANG_MS, shell.signal);
-  const second = await survey(shell);
+  const second = await surveyNode(shell);
   return (
     second && { ...second, processes: second.processes.filter((line) => first.processes.includes(line)) }
   );
@@ -49,36 +52,42 @@ type State = {
   /** No command hung in the last round. False at first, because an earlier console may have left a process behind. */
   wasClean: boolean;
   /** systemd's last list of failed units, and when it was asked for, monotonic ms. */
-  failed?: { readonly units: HostFacts['failedUnits']; readonly askedMs: number };
+  failed?: { readonly units: HostFacts['failedUnits']; readonly queriedMs: number };
 };
 
 /** Runs the host command once. Unless `isComplete`, another round is needed. Undefined if ssh fails. */
 const readRound = async ({ shell, node, topology, clock, signalFeed }: CollectorRun, state: State) => {
-  const found = state.wasClean ? NOTHING_HANGS : await findHanging(shell, state.survey);
-  if (found === undefined) return undefined;
-  state.survey = found;
+  const latestSurvey = state.wasClean ? NOTHING_HANGS : await findHanging(shell, state.survey);
+  if (latestSurvey === undefined) return undefined;
+  state.survey = latestSurvey;
   state.wasClean = false;
-  const [atMs, askedMs] = [clock.now(), clock.monotonic()];
-  const plan = planDisks({ ...state, ...found, folders: dataFolders(topology, node), nowMs: askedMs });
-  const asksSystemd = !hasNoSignalSince(signalFeed?.(), state.failed?.askedMs ?? -Infinity);
+  const [atMs, queriedMs] = [clock.now(), clock.monotonic()];
+  const plan = planDisks({
+    ...state,
+    ...latestSurvey,
+    folders: dataFolders(topology, node),
+    nowMs: queriedMs,
+  });
+  const listsFailedUnits = !hasNoSignalSince(signalFeed?.(), state.failed?.queriedMs ?? -Infinity);
   const timeoutMs = TIMEOUT_MS + plan.ask.length * HANG_MS;
-  const ran = await shell.run(hostCommand(plan.ask, asksSystemd), { timeoutMs });
-  if (!ran.ok) return undefined;
-  const late = lateDiskCommands(ran.stdout, plan.ask);
-  state.hanging = hangingAfter(state.hanging, plan, late, clock.monotonic());
-  const parsed = parseHost(ran.stdout, atMs, clock.now());
-  if (asksSystemd) state.failed = parsed.failedUnits && { units: parsed.failedUnits, askedMs };
-  const host = { ...parsed, failedUnits: state.failed?.units };
-  const hung = [...plan.held, ...late];
+  const result = await shell.run(hostCommand(plan.ask, listsFailedUnits), { timeoutMs });
+  if (!result.ok) return undefined;
+  const timedOutCommands = lateDiskCommands(result.stdout, plan.ask);
+  state.hanging = hangingAfter(state.hanging, plan, timedOutCommands, clock.monotonic());
+  const parsedHost = parseHost(result.stdout, atMs, clock.now());
+  if (listsFailedUnits) state.failed = parsedHost.failedUnits && { units: parsedHost.failedUnits, queriedMs };
+  const host = { ...parsedHost, failedUnits: state.failed?.units };
+  const hangingCommands = [...plan.held, ...timedOutCommands];
+  // A node that responds but lists no disk has the other kind of `df`, so the next round uses that one's options.
   const usedWrongDf =
-    host.fileSystems.length === 0 && !isSilent(host) && !hung.some(({ part }) => part === 'disks');
+    host.fileSystems.length === 0 && !isSilent(host) && !hangingCommands.some(({ part }) => part === 'disks');
   if (usedWrongDf) state.isBusybox = !state.isBusybox;
-  else state.wasClean = hung.length === 0;
-  const faulty = unanswered(plan, late);
-  const hangingPaths = [...new Set(faulty.flatMap(({ path }) => path ?? []))];
+  else state.wasClean = hangingCommands.length === 0;
+  const faultyCommands = unanswered(plan, timedOutCommands);
+  const hangingPaths = [...new Set(faultyCommands.flatMap(({ path }) => path ?? []))];
   return {
-    host: faulty.length === 0 ? host : { ...host, hangingPaths },
-    isComplete: !usedWrongDf && late.every(({ path }) => path !== undefined),
+    host: faultyCommands.length === 0 ? host : { ...host, hangingPaths },
+    isComplete: !usedWrongDf && timedOutCommands.every(({ path }) => path !== undefined),
   };
 };
 
@@ -91,14 +100,14 @@ export const hostCollector = defineCollector({
   changesRarely: true,
   dueAt: ['reload'],
   // The system state changes when the first unit fails and when the last one is fixed. This answer names those units.
-  isDue: (now, before) => now.systemState !== before?.systemState,
+  isDue: (current, previous) => current.systemState !== previous?.systemState,
   // A hanging mount has already taken several timeouts to find.
-  isRoutine: (answer) => answer.kind === 'host' && !answer.host.hangingPaths,
+  isRoutine: (result) => result.kind === 'host' && !result.host.hangingPaths,
   limits: { timeoutMs: TIMEOUT_MS, isShared: true },
   newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, wasClean: false }),
   read: async (run, state) => {
     let host: HostFacts | undefined;
-    for (let round = 0; round < ROUNDS; round += 1) {
+    for (let round = 0; round < MAX_ROUNDS; round += 1) {
       const result = await readRound(run, state);
       host = result?.host ?? host;
       if (result?.isComplete !== false) break;

@@ -30,13 +30,13 @@ const WHOLE_RUN_MS = 10 * 365 * 86_400_000;
  */
 const STARTS_WITH_WORD = String.raw`\A\x5b*\w+\x5d* `;
 
-const INCOMPLETE = {
+const INCOMPLETE_HISTORY = {
   why: 'the journal was not read back to its last start or reload',
   remedy: 'reload HAProxy, or give it a stats page',
 };
 
-/** `askedMs` is when the last query began, monotonic ms. `cursor` identifies the newest entry that was added. */
-type Reader = { readonly log: BalancerLog; askedMs?: number; cursor?: unknown; feed?: FeedPosition };
+/** `queriedMs` is when the last query began, monotonic ms. `cursor` identifies the newest entry that was added. */
+type Reader = { readonly log: BalancerLog; queriedMs?: number; cursor?: unknown; feed?: FeedPosition };
 
 /** The time of the unit's newest line in the journal feed, and how many lines the feed had dropped until then. */
 type FeedPosition = { readonly atMs: number; readonly dropped: number };
@@ -48,18 +48,25 @@ const MAX_PAUSE_MS = 30_000;
 const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, reader: Reader): boolean => {
   const { feeds, logs, logsDropped: dropped } = cluster?.facts.pushed.get(node.name) ?? NOTHING_PUSHED;
   const lines = logs.get(unit) ?? [];
-  const before = reader.feed;
+  const previous = reader.feed;
   reader.feed = feeds.journal?.state === 'live' ? { atMs: lines.at(-1)?.atMs ?? 0, dropped } : undefined;
-  if (before === undefined || before.dropped !== reader.feed?.dropped) return false;
-  const added = lines.filter(({ atMs }) => atMs > before.atMs);
-  return added.length < lines.length && !added.some(({ text }) => /^\[?\w+\]? /u.test(text));
+  if (previous === undefined || previous.dropped !== reader.feed?.dropped) return false;
+  const newLines = lines.filter(({ atMs }) => atMs > previous.atMs);
+  return newLines.length < lines.length && !newLines.some(({ text }) => /^\[?\w+\]? /u.test(text));
 };
 
 /** The command for the entries of one run. journald has an index for these fields, so requests in syslog cost nothing. */
 export const backendsCommand = (invocation: string, withinMs: number): readonly string[] => {
-  const run = `_SYSTEMD_INVOCATION_ID=${invocation}`;
+  const invocationMatch = `_SYSTEMD_INVOCATION_ID=${invocation}`;
   const priorities = STATE_PRIORITIES.map((priority) => `PRIORITY=${priority}`);
-  const matches = [run, '_TRANSPORT=stdout', '+', run, '_TRANSPORT=syslog', ...priorities];
+  const matches = [
+    invocationMatch,
+    '_TRANSPORT=stdout',
+    '+',
+    invocationMatch,
+    '_TRANSPORT=syslog',
+    ...priorities,
+  ];
   return searchCommand({ pattern: STARTS_WITH_WORD, withinMs, lines: MAX_ENTRIES, boot: 0, matches }, []);
 };
 
@@ -68,31 +75,32 @@ const addRecord = ({ snapshot, clock }: CollectorRun, log: BalancerLog, record: 
   if (typeof fields.MESSAGE !== 'string') return;
   // The node's wall clock may be wrong, so it is used only where the node has not reported its uptime.
   const bootMs = snapshot?.monotonicMs && snapshot.atMs - snapshot.monotonicMs;
-  const ourMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
+  const consoleTimeMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
   addBalancerEntry(log, {
     text: fields.MESSAGE.trimEnd(),
     pid: `${fields._PID}`,
     isSyslog: fields._TRANSPORT === 'syslog',
     priority: Number(fields.PRIORITY),
-    atMs: Math.min(ourMs, clock.now()),
+    atMs: Math.min(consoleTimeMs, clock.now()),
   });
 };
 
 /** Adds the entries since the last call. Resolves with the reason if the journal could not be read. */
 const readNewEntries = async (run: CollectorRun, invocation: string, reader: Reader) => {
-  const askedMs = run.clock.monotonic();
-  const withinMs = reader.askedMs === undefined ? WHOLE_RUN_MS : askedMs - reader.askedMs + OVERLAP_MS;
+  const queriedMs = run.clock.monotonic();
+  const withinMs = reader.queriedMs === undefined ? WHOLE_RUN_MS : queriedMs - reader.queriedMs + OVERLAP_MS;
   const options = { ...SEARCH_LIMITS, sudo: false, explain: explainSearch };
   const { records, trouble } = await runJournalctl(run.shell, backendsCommand(invocation, withinMs), options);
   // A search that has run out of time is not repeated. Its records are the newest, so they are still true.
   if (trouble !== undefined && trouble.detail !== TOO_SLOW.detail) return trouble;
-  const known = records.findIndex(({ fields }) => fields.__CURSOR === reader.cursor);
+  const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === reader.cursor);
   // After a gap, any server may have come back unnoticed.
-  if (known < 0 && (trouble !== undefined || records.length > MAX_ENTRIES))
+  if (cursorIndex < 0 && (trouble !== undefined || records.length > MAX_ENTRIES))
     Object.assign(reader.log, newBalancerLog(), { current: undefined, loading: undefined });
-  for (const record of records.slice(0, known < 0 ? undefined : known).toReversed())
+  for (const record of records.slice(0, cursorIndex < 0 ? undefined : cursorIndex).toReversed())
     addRecord(run, reader.log, record);
-  Object.assign(reader, { askedMs, cursor: records[0]?.fields.__CURSOR ?? reader.cursor });
+  reader.queriedMs = queriedMs;
+  reader.cursor = records[0]?.fields.__CURSOR ?? reader.cursor;
   return undefined;
 };
 
@@ -101,7 +109,7 @@ export const backendsCollector = defineCollector({
   sees: { subject: 'the backends of HAProxy', hides: 'faults' },
   everyMs: 5000,
   maySlowDown: ({ readers }) => readers.size === 0,
-  isDue: (_, before) => before === undefined,
+  isDue: (_, previous) => previous === undefined,
   keepsState: true,
   /** The readers are keyed by the invocation id of their unit. */
   newState: () => ({ readers: new Map<string, Reader>() }),
@@ -121,15 +129,15 @@ export const backendsCollector = defineCollector({
       // Each query starts a journalctl on the node, so it is skipped while it could find nothing.
       const isCurrent =
         hasOnlyNewRequests(run, unit, reader) &&
-        clock.monotonic() - (reader.askedMs ?? -Infinity) < MAX_PAUSE_MS;
-      const trouble = isCurrent ? undefined : await readNewEntries(run, invocation, reader);
-      if (trouble !== undefined) {
+        clock.monotonic() - (reader.queriedMs ?? -Infinity) < MAX_PAUSE_MS;
+      const problem = isCurrent ? undefined : await readNewEntries(run, invocation, reader);
+      if (problem !== undefined) {
         reader.feed = undefined;
         // The earlier state is not reported, because the line that ends it may have been missed.
-        if (!hasTable) shell.cannotSee({ why: trouble.detail, remedy: trouble.remedy });
+        if (!hasTable) shell.cannotSee({ why: problem.detail, remedy: problem.remedy });
         continue;
       }
-      if (reader.log.current === undefined && !hasTable) shell.cannotSee(INCOMPLETE);
+      if (reader.log.current === undefined && !hasTable) shell.cannotSee(INCOMPLETE_HISTORY);
       readings.push({ unit, invocation, backends: backendsAt(reader.log, clock.now()) });
     }
     return readings;

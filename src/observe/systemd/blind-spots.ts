@@ -1,6 +1,7 @@
 /**
- * Detects blind spots in the result of a command. A command that is refused, missing or of another implementation
- * prints nothing on stdout, which every parser would read as "nothing there".
+ * Detects blind spots, which are subjects that a collector could not read, in the result of a command. A command that
+ * is refused, missing or of another implementation prints nothing on stdout, which every parser would read as "nothing
+ * there".
  */
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { RunResult } from '../ssh/types.ts';
@@ -14,7 +15,7 @@ export const EXIT_REFUSED = 126;
 const ERROR_LINES = 20;
 const ERROR_CHARS = 320;
 
-const FILTERED: Blindness = {
+const COMMAND_REFUSED: Blindness = {
   why: 'the node refuses the command',
   remedy: 'if its key has a forced command, update plasmatop-read-only there (docs/security.md)',
 };
@@ -33,33 +34,35 @@ const PROGRAMS: ReadonlyMap<string, readonly [subject: string, packageName: stri
 ]);
 
 /** The messages of POSIX shells, zsh, `timeout` and `env` for a program that is not installed. */
-const MISSING = [
+const NOT_INSTALLED = [
   /(?:^|\s)([\w.-]+): (?:command )?not found$/u,
   /(?:command not found: |(?:failed to run command|can't execute|^env:) .)([\w.-]+)/u,
 ];
 /** `df` and `journalctl` are excluded, because their callers retry with other options. */
-const LACKS_OPTION = /^(?!df:|journalctl:)([\w.-]+): (?:unrecognized|invalid option|unknown|bad -o)/iu;
+const UNKNOWN_OPTION = /^(?!df:|journalctl:)([\w.-]+): (?:unrecognized|invalid option|unknown|bad -o)/iu;
 const DENIED = /^(?:grep|cat|ls): [^/]*(\/[^':]*)'?: Permission denied/u;
 
-const blindnessOfError = (error: string): Blindness | [] => {
+const blindSpotOfError = (error: string): Blindness | [] => {
   const file = DENIED.exec(error)?.[1];
   if (file)
     return { subject: file, why: 'the account may not read it', remedy: 'let the ssh account read it' };
-  const [missing] = MISSING.flatMap((pattern) => pattern.exec(error)?.[1] ?? []);
-  const program = missing ?? LACKS_OPTION.exec(error)?.[1];
+  const [missingProgram] = NOT_INSTALLED.flatMap((pattern) => pattern.exec(error)?.[1] ?? []);
+  const program = missingProgram ?? UNKNOWN_OPTION.exec(error)?.[1];
   if (program === undefined || program === 'sudo') return [];
   const [subject, packageName = program] = PROGRAMS.get(program) ?? [];
-  const why = missing ? `${program} is not installed` : `its ${program} lacks an option`;
+  const why = missingProgram ? `${program} is not installed` : `its ${program} lacks an option`;
   return { subject, why, remedy: `install ${packageName} there` };
 };
 
-/** Finds the blind spots in the result of a shell line. A lost connection is left to the link's state. */
-export const blindnessIn = (line: string, ran: RunResult): readonly Blindness[] => {
-  if (!ran.ok)
-    return ran.failure.kind === 'timeout' ? [{ why: ran.failure.detail, remedy: ran.failure.remedy }] : [];
-  const lacksMarkers = line.startsWith(`echo ${marker('')}`) && !ran.stdout.includes(marker(''));
-  if (ran.exitCode === EXIT_REFUSED || lacksMarkers) return [FILTERED];
-  return ran.stderr
+/** Finds the blind spots in the result of a shell line. A lost connection is reported elsewhere. */
+export const blindnessIn = (line: string, result: RunResult): readonly Blindness[] => {
+  if (!result.ok)
+    return result.failure.kind === 'timeout'
+      ? [{ why: result.failure.detail, remedy: result.failure.remedy }]
+      : [];
+  const areMarkersMissing = line.startsWith(`echo ${marker('')}`) && !result.stdout.includes(marker(''));
+  if (result.exitCode === EXIT_REFUSED || areMarkersMissing) return [COMMAND_REFUSED];
+  return result.stderr
     .split('\n', ERROR_LINES)
-    .flatMap((error) => blindnessOfError(error.slice(0, ERROR_CHARS)));
+    .flatMap((error) => blindSpotOfError(error.slice(0, ERROR_CHARS)));
 };

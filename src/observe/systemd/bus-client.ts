@@ -62,19 +62,19 @@ export const MANAGER = `${SYSTEMD}.Manager`;
 export const PROPERTIES = 'org.freedesktop.DBus.Properties';
 export const UNIT_PATH = `${SYSTEMD_PATH}/unit`;
 
-const manager = (member: string): string =>
+const managerSignalRule = (member: string): string =>
   `type='signal',sender='${SYSTEMD}',path='${SYSTEMD_PATH}',interface='${MANAGER}',member='${member}'`;
 
-const RULES = [
-  manager('JobNew'),
-  manager('JobRemoved'),
+const MATCH_RULES = [
+  managerSignalRule('JobNew'),
+  managerSignalRule('JobRemoved'),
   `type='signal',sender='${SYSTEMD}',interface='${PROPERTIES}',member='PropertiesChanged',path_namespace='${UNIT_PATH}'`,
   // A systemd that re-executes itself gets a new name on the bus, and needs a new subscription.
   `type='signal',sender='${BUS}',path='${BUS_PATH}',interface='${BUS}',member='NameOwnerChanged',arg0='${SYSTEMD}'`,
 ];
 
 /** Subscriptions survive a re-execution of systemd, so this error counts as success. */
-const SUBSCRIBED = `${SYSTEMD}.AlreadySubscribed`;
+const ALREADY_SUBSCRIBED = `${SYSTEMD}.AlreadySubscribed`;
 const DENIED: ReadonlySet<string | undefined> = new Set([
   `${BUS}.Error.AccessDenied`,
   `${BUS}.Error.AuthFailed`,
@@ -121,7 +121,7 @@ export class BusClient {
       this.#greet();
       bytes = rest;
     }
-    for (const frame of this.#frames.feed(bytes)) this.#take(decodeMessage(frame));
+    for (const frame of this.#frames.feed(bytes)) this.#handleMessage(decodeMessage(frame));
   }
 
   /**
@@ -136,11 +136,11 @@ export class BusClient {
   #greet(): void {
     const bus = { path: BUS_PATH, interface: BUS, destination: BUS };
     this.#call({ ...bus, member: 'Hello' });
-    for (const rule of RULES) this.#call({ ...bus, member: 'AddMatch' }, rule);
+    for (const rule of MATCH_RULES) this.#call({ ...bus, member: 'AddMatch' }, rule);
     this.#subscribe();
     // Sent last because nothing waits for it: a reload that ends before this match is active is covered by the poll
     // that follows the subscription.
-    this.#call({ ...bus, member: 'AddMatch' }, manager('Reloading'));
+    this.#call({ ...bus, member: 'AddMatch' }, managerSignalRule('Reloading'));
   }
 
   #subscribe(): void {
@@ -160,24 +160,28 @@ export class BusClient {
     );
   }
 
-  #take(message: Message): void {
-    if (message.type === MESSAGE_TYPE.signal) {
-      if (message.sender === BUS && message.member === 'NameOwnerChanged') this.#newOwner(message);
-      else if (message.sender === this.#systemd && this.#systemd !== undefined)
-        this.#events.onSignal(message);
-      return;
-    }
+  #handleMessage(message: Message): void {
+    if (message.type === MESSAGE_TYPE.signal) this.#handleSignal(message);
+    else this.#handleReply(message);
+  }
+
+  #handleSignal(message: Message): void {
+    if (message.sender === BUS && message.member === 'NameOwnerChanged') this.#handleOwnerChange(message);
+    else if (message.sender === this.#systemd && this.#systemd !== undefined) this.#events.onSignal(message);
+  }
+
+  #handleReply(message: Message): void {
     const serial = message.replySerial ?? 0;
     const member = this.#calls.get(serial);
     if (member === undefined) return;
     this.#calls.delete(serial);
     const { errorName } = message;
     if (member === 'ping') {
-      this.#events.onPong?.(errorName === SUBSCRIBED && message.sender === (this.#systemd ?? null));
+      this.#events.onPong?.(errorName === ALREADY_SUBSCRIBED && message.sender === (this.#systemd ?? null));
       // Otherwise the subscription was lost, and begins anew.
       if (message.type !== MESSAGE_TYPE.reply) return;
     }
-    if (message.type === MESSAGE_TYPE.error && errorName !== SUBSCRIBED) {
+    if (message.type === MESSAGE_TYPE.error && errorName !== ALREADY_SUBSCRIBED) {
       const detail = `${member}: ${errorName ?? 'refused'}`;
       // Other errors are temporary: systemd was not on the bus yet, or was just leaving it.
       throw DENIED.has(errorName) ? new BusRefusal(detail) : new DbusError(detail);
@@ -188,7 +192,7 @@ export class BusClient {
     this.#events.onLive();
   }
 
-  #newOwner(message: Message): void {
+  #handleOwnerChange(message: Message): void {
     const [name, , owner] = message.body();
     if (name !== SYSTEMD) return;
     this.#systemd = undefined;

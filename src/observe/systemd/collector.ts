@@ -56,7 +56,7 @@ export type CollectRequest = {
   readonly lastList?: UnitList;
 };
 
-/** Answers that go only to the caller of a trigger, and are neither judged nor recorded. */
+/** Results that go only to the caller of a trigger, and are neither evaluated nor recorded. */
 export type ViewData = {
   /** Oldest first. Absent if the journal could not be read. */
   readonly journal?: { readonly records: readonly UnitRecord[]; readonly snapshot: NodeUnits };
@@ -102,37 +102,41 @@ export type CollectorRun = CollectorContext &
     readonly snapshot: NodeUnits | undefined;
     /** The node's watched units, with those that the snapshot has found by patterns. */
     readonly units: readonly UnitName[];
-    /** The newest judgement; undefined before the first. */
+    /** The newest evaluation; undefined before the first. */
     readonly cluster: Cluster | undefined;
   };
 
-export type Collector<Name extends string = string, State = unknown, Answer = unknown> = {
-  /** If `NodeAnswers` has a field of this name, the answer has that field's schema and becomes the fact of this name. */
+export type Collector<Name extends string = string, State = unknown, Result = unknown> = {
+  /** If `NodeAnswers` has a field of this name, the result has that field's schema and becomes the fact of this name. */
   readonly name: Name;
-  /** The blind spot to report when a command is refused or missing. Absent if the answer itself reports that. */
+  /** The blind spot to report when a command is refused or missing. Absent if the result itself reports that. */
   readonly sees?: Pick<BlindSpot, 'subject' | 'hides'>;
   /** The polling interval of the console, ms. */
   readonly everyMs?: number;
-  /** While this holds and the node is calm, the collector runs only every `CALM_INTERVAL_MS`. */
+  /** While this holds and the node is stable, the collector runs only every `CALM_INTERVAL_MS`. */
   maySlowDown?(state: State, cluster: Cluster | undefined): boolean;
   /** Slows the collector down to `RARE_INTERVAL_MS` instead of `CALM_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
   readonly dueAt?: readonly Trigger[];
   /** Whether a new snapshot makes the collector run at once. */
-  readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, context: CollectorContext) => boolean;
+  readonly isDue?: (
+    current: NodeUnits,
+    previous: NodeUnits | undefined,
+    context: CollectorContext,
+  ) => boolean;
   /** While this holds, the collector is repeated, because nothing else would report the repair. */
   readonly againWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
   /** A trigger with plans runs the collector only for the plans that this accepts. */
   readonly isNeededBy?: (plan: Plan) => boolean;
-  /** The collector also runs while ssh is down, because its answer says that the node could not be read. */
+  /** The collector also runs while ssh is down, because its result says that the node could not be read. */
   readonly runsDisconnected?: true;
-  /** The longest time that the caller of a trigger waits for the answer, ms. */
+  /** The longest time that the caller of a trigger waits for the result, ms. */
   readonly maxWaitMs?: number;
-  /** The name of a collector that reports data which this one reads. It runs before this one's first answer is used. */
+  /** The name of a collector that reports data which this one reads. It runs before this one's first result is used. */
   readonly feeds?: string;
-  /** The answer differs every time, so it need not be drawn before the next tick of the clock. */
-  isRoutine?(answer: Collected): boolean;
-  /** If the collector gets no answer, a ping on the bus no longer proves that the node can run commands. */
+  /** The result differs every time, so it need not be drawn before the next tick of the clock. */
+  isRoutine?(result: Collected): boolean;
+  /** If the collector gets no result, a ping on the bus no longer proves that the node can run commands. */
   readonly isSignOfLife?: true;
   /** The collector runs only if the program names it: only the console needs it, or it may call sudo, which logs calls. */
   readonly isOptIn?: true;
@@ -144,15 +148,15 @@ export type Collector<Name extends string = string, State = unknown, Answer = un
   readonly newState?: () => State;
   /** The state holds a history that does not depend on the topology, so it outlasts a change of the configuration. */
   readonly keepsState?: true;
-  /** Resolves with undefined if there is nothing to ask, or if the node did not answer. */
-  read(run: CollectorRun, state: State): Promise<Answer | undefined>;
+  /** Resolves with undefined if there is nothing to read, or if the node did not respond. */
+  read(run: CollectorRun, state: State): Promise<Result | undefined>;
 };
 
-type AnswerOf<Name> = Name extends keyof NodeAnswers ? NodeAnswers[Name] : Collected;
+type ResultOf<Name> = Name extends keyof NodeAnswers ? NodeAnswers[Name] : Collected;
 
-/** Lets the compiler check a collector's answer against the schema that belongs to its name. */
+/** Lets the compiler check a collector's result against the schema that belongs to its name. */
 export const defineCollector = <const Name extends string, State = void>(
-  collector: Collector<Name, State, AnswerOf<Name>>,
+  collector: Collector<Name, State, ResultOf<Name>>,
 ) => collector;
 
 export const isAboutFault = ({ dueAt = [] }: Pick<Collector, 'dueAt'>): boolean => dueAt.includes('fault');

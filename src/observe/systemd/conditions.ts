@@ -37,11 +37,11 @@ export const conditionsCommand = (units: readonly UnitName[]): readonly string[]
   ...units,
 ];
 
-const FAILED = /^\S+: ((?:Condition|Assert)[A-Za-z]+=.*) failed\.$/u;
-const VERDICT = /^(?:Conditions|Asserts) failed\.$/u;
+const FAILED_CONDITION = /^\S+: ((?:Condition|Assert)[A-Za-z]+=.*) failed\.$/u;
+const FAILED_SUMMARY = /^(?:Conditions|Asserts) failed\.$/u;
 
 /** These conditions are tested for the ssh account, while a unit starts as root, so their result means nothing. */
-const OF_ACCOUNT = /^(?:Condition|Assert)(?:User|Group|Environment|Credential)=/u;
+const ACCOUNT_CONDITION = /^(?:Condition|Assert)(?:User|Group|Environment|Credential)=/u;
 
 /** The unmet conditions by unit: "ConditionPathExists=/etc/iam.yaml". Units with a hidden path are left out. */
 export const parseConditions = (stdout: string, units: readonly UnitName[]): UnmetConditions => {
@@ -52,9 +52,9 @@ export const parseConditions = (stdout: string, units: readonly UnitName[]): Unm
   );
   for (const { name, lines } of sections) {
     const condition = lines
-      .map((line) => FAILED.exec(line)?.[1])
-      .findLast((text) => text !== undefined && !OF_ACCOUNT.test(text));
-    const isUnmet = lines.some((line) => VERDICT.test(line)) && !lines.includes(HIDDEN);
+      .map((line) => FAILED_CONDITION.exec(line)?.[1])
+      .findLast((text) => text !== undefined && !ACCOUNT_CONDITION.test(text));
+    const isUnmet = lines.some((line) => FAILED_SUMMARY.test(line)) && !lines.includes(HIDDEN);
     if (condition !== undefined && isUnmet)
       unmet.set(name.slice('unit '.length), sanitiseLine(condition, CONDITION_CHARS));
   }
@@ -76,20 +76,20 @@ export const conditionsCollector = defineCollector({
   maySlowDown: () => true,
   dueAt: ['plan', 'send'],
   isNeededBy: ({ verb }) => verbs[verb].needsHealth === true,
-  isDue: (now, before, { topology }) =>
-    skippedUnits(topology, now).some((unit) => !skippedUnits(topology, before).includes(unit)),
-  // The answer must not delay a restart for long.
+  isDue: (current, previous, { topology }) =>
+    skippedUnits(topology, current).some((unit) => !skippedUnits(topology, previous).includes(unit)),
+  // The query must not delay a restart for long.
   limits: { timeoutMs: 5000 },
   read: async ({ shell, node, topology, snapshot, plans = [] }) => {
-    const planned = plans
+    const plannedUnits = plans
       .flatMap((plan) => [...plan.units, ...plan.takesAlong, ...plan.starts])
       .filter((unit) => !unit.endsWith('.target'));
-    const asked = [...new Set([...planned, ...skippedUnits(topology, snapshot)])];
-    if (asked.length === 0) return undefined;
+    const testedUnits = [...new Set([...plannedUnits, ...skippedUnits(topology, snapshot)])];
+    if (testedUnits.length === 0) return undefined;
     // systemd-analyze cannot test user units.
-    const units = asked.filter((unit) => !isUserUnit(unit));
+    const units = testedUnits.filter((unit) => !isUserUnit(unit));
     const lines = units.length === 0 ? [] : await shell.lines(conditionsCommand(units));
     const unmet = lines && parseConditions(lines.join('\n'), units);
-    return unmet && { kind: 'conditions', node: node.name, asked, unmet };
+    return unmet && { kind: 'conditions', node: node.name, asked: testedUnits, unmet };
   },
 });

@@ -13,9 +13,9 @@ import { parseSocketTable, unitOfCgroup } from './sockets.ts';
 const WAIT_MS = 300;
 /** The same for a connection whose timers are ambiguous, and for a client that has given up, ms. */
 const LONG_WAIT_MS = 1000;
-/** A delayed ACK comes within this time, and the answer to a TCP keepalive never does, ms. */
+/** A delayed ACK comes within this time, and the response to a TCP keepalive never does, ms. */
 const DELAYED_ACK_MS = 500;
-/** An answer that arrived longer ago says nothing about the present, ms. */
+/** A response that arrived longer ago says nothing about the present, ms. */
 const RECENT_MS = 5000;
 const ABANDONED_WITHIN_MS = 60_000;
 /** A connection that has received no more segments may have had only its TLS handshake. */
@@ -29,7 +29,7 @@ const HTTPS_PORTS = [443, 8443];
 const DOWNLOAD_BYTES = 65_536;
 const ONE_WAY_RATIO = 8;
 /** One visitor on a poor link says nothing about the server's network. */
-const LEAST_OUTSIDE_CLIENTS = 3;
+const MIN_OUTSIDE_CLIENTS = 3;
 const LOST_SHARE = 0.05;
 /** Fewer connections than this are an ordinary pool. */
 const MANY_CONNECTIONS = 6;
@@ -60,12 +60,12 @@ export const parseConnections = (
   ports: ReadonlySet<number>,
   isOutside: (host: string) => boolean,
 ): readonly Connection[] =>
-  lines.flatMap((line, at): Connection | [] => {
+  lines.flatMap((line, index): Connection | [] => {
     const [row] = /^[A-Z]/u.test(line) ? parseSocketTable([line]) : [];
     const unit = unitOfCgroup(row?.detail('cgroup'))?.replace(/\.socket$/u, '.service');
     if (row?.peer === undefined || unit === undefined || isIP(row.peer.host) === 0) return [];
     const { local, peer } = row;
-    const text = (lines[at + 1] ?? '').slice(0, 2000);
+    const text = (lines[index + 1] ?? '').slice(0, 2000);
     const info = (name: string): number =>
       Number.parseInt(text.split(` ${name}:`)[1]?.slice(0, 15) ?? '', 10) || 0;
     // A server that drains its connections has already closed its listener.
@@ -90,14 +90,14 @@ const openForMs = ({ info, isOutside, port }: Connection): number | undefined =>
   const ackDelayMs = receivedMs - info('lastack');
   const isAcknowledgedLater = receivedMs === sentMs && ackDelayMs > 0 && ackDelayMs < DELAYED_ACK_MS;
   if (receivedMs > sentMs || isAcknowledgedLater) return sentMs;
-  // A TLS 1.3 server sends its session tickets after the first request, which looks like an answer.
+  // A TLS 1.3 server sends its session tickets after the first request, which looks like a response.
   const hasOnlyHandshake =
     info('data_segs_in') <= (isOutside && HTTPS_PORTS.includes(port) ? HANDSHAKE_SEGMENTS : 0);
   const hasIdled = ackDelayMs >= DELAYED_ACK_MS;
   return hasOnlyHandshake && !hasIdled && receivedMs >= LONG_WAIT_MS ? sentMs : undefined;
 };
 
-/** How long the answer took that has just arrived, ms. A subscription receives much more often than it sends. */
+/** How long the response took that has just arrived, ms. A subscription receives much more often than it sends. */
 const responseMs = ({ info }: Connection): number | undefined => {
   const isSubscription = info('data_segs_in') > 2 * info('data_segs_out') + HANDSHAKE_SEGMENTS;
   const isDownload = info('bytes_received') > DOWNLOAD_BYTES * info('data_segs_out');
@@ -106,25 +106,31 @@ const responseMs = ({ info }: Connection): number | undefined => {
     : undefined;
 };
 
-const isCall = ({ isIncoming, state }: Connection): boolean => !isIncoming && state === 'ESTAB';
+const isEstablishedOutgoing = ({ isIncoming, state }: Connection): boolean =>
+  !isIncoming && state === 'ESTAB';
 
 const waitMs = (connection: Connection): number | undefined => {
   const { info } = connection;
   // A stream of logs or metrics expects no answer.
   const isOneWay = info('data_segs_out') > ONE_WAY_RATIO * (info('data_segs_in') + 1);
-  const ms = isCall(connection) && !isOneWay ? (openForMs(connection) ?? responseMs(connection) ?? 0) : 0;
+  const ms =
+    isEstablishedOutgoing(connection) && !isOneWay
+      ? (openForMs(connection) ?? responseMs(connection) ?? 0)
+      : 0;
   return ms >= WAIT_MS ? ms : undefined;
 };
 
-const isAnsweredPromptly = (connection: Connection): boolean =>
-  isCall(connection) && openForMs(connection) === undefined && (responseMs(connection) ?? WAIT_MS) < WAIT_MS;
+const hasPromptResponse = (connection: Connection): boolean =>
+  isEstablishedOutgoing(connection) &&
+  openForMs(connection) === undefined &&
+  (responseMs(connection) ?? WAIT_MS) < WAIT_MS;
 
-/** How long a client has waited for an answer before it closed the connection, ms. Its FIN was the last ACK. */
+/** How long a client has waited for a response before it closed the connection, ms. Its FIN was the last ACK. */
 const abandonedAfterMs = ({ isIncoming, state, info }: Connection): number | undefined => {
-  const isUnanswered = info('data_segs_in') > 0 && info('lastrcv') <= info('lastsnd');
+  const hasNoResponse = info('data_segs_in') > 0 && info('lastrcv') <= info('lastsnd');
   const isRecent = info('lastack') < ABANDONED_WITHIN_MS;
   const ms = info('lastrcv') - info('lastack');
-  return isIncoming && state === 'CLOSE-WAIT' && isUnanswered && isRecent && ms >= LONG_WAIT_MS
+  return isIncoming && state === 'CLOSE-WAIT' && hasNoResponse && isRecent && ms >= LONG_WAIT_MS
     ? ms
     : undefined;
 };
@@ -142,20 +148,20 @@ const losesPackets = ({ info }: Connection): boolean =>
 
 type Rule = {
   readonly kind: Measurement['kind'];
-  /** The value of a connection that counts, ms. */
+  /** The connection's duration in ms, or 0 if the rule only counts connections. Undefined if the rule does not match. */
   readonly measure: (connection: Connection) => number | undefined;
   /** The least number of connections of a flow that must count. */
-  readonly least?: (flow: readonly Connection[]) => number;
+  readonly minConnections?: (flow: readonly Connection[]) => number;
   /** Whether the clients of a port are measured together. Their addresses are then dropped. */
-  readonly joinsClients?: (connection: Connection) => boolean;
+  readonly mergesClients?: (connection: Connection) => boolean;
 };
 
 const isOutsideClient = ({ isIncoming, isOutside }: Connection): boolean => isIncoming && isOutside;
 
 const PATH_RULE = {
-  least: (flow) =>
-    Math.max(flow.filter(isActive).length / 2, flow.every(isOutsideClient) ? LEAST_OUTSIDE_CLIENTS : 1),
-  joinsClients: isOutsideClient,
+  minConnections: (flow) =>
+    Math.max(flow.filter(isActive).length / 2, flow.every(isOutsideClient) ? MIN_OUTSIDE_CLIENTS : 1),
+  mergesClients: isOutsideClient,
 } satisfies Partial<Rule>;
 
 const RULES: readonly Rule[] = [
@@ -164,33 +170,44 @@ const RULES: readonly Rule[] = [
     kind: 'connect',
     measure: ({ state, info }) => (state === 'SYN-SENT' && info('retrans') > 0 ? 0 : undefined),
   },
-  { kind: 'abandoned', measure: abandonedAfterMs, joinsClients: ({ isIncoming }) => isIncoming },
-  { kind: 'slow-path', measure: (one) => (isActive(one) ? slowRoundTripMs(one) : undefined), ...PATH_RULE },
+  { kind: 'abandoned', measure: abandonedAfterMs, mergesClients: ({ isIncoming }) => isIncoming },
   {
-    kind: 'lossy-path',
-    measure: (one) => (isActive(one) && losesPackets(one) ? 0 : undefined),
+    kind: 'slow-path',
+    measure: (connection) => (isActive(connection) ? slowRoundTripMs(connection) : undefined),
     ...PATH_RULE,
   },
-  { kind: 'outgoing', measure: (one) => (isCall(one) ? 0 : undefined), least: () => MANY_CONNECTIONS },
+  {
+    kind: 'lossy-path',
+    measure: (connection) => (isActive(connection) && losesPackets(connection) ? 0 : undefined),
+    ...PATH_RULE,
+  },
+  {
+    kind: 'outgoing',
+    measure: (connection) => (isEstablishedOutgoing(connection) ? 0 : undefined),
+    minConnections: () => MANY_CONNECTIONS,
+  },
   {
     kind: 'incoming',
     measure: ({ isIncoming, state }) => (isIncoming && state === 'ESTAB' ? 0 : undefined),
-    least: () => MANY_CONNECTIONS,
+    minConnections: () => MANY_CONNECTIONS,
   },
 ];
 
 /** Applies all rules to the connections of one reading. */
 export const measureFlows = (connections: readonly Connection[]): readonly Measurement[] =>
-  RULES.flatMap(({ kind, measure, least, joinsClients }) => {
-    const hostOf = (one: Connection): string => (joinsClients?.(one) ? '' : one.host);
-    return groupsOf(connections, (one) => `${one.unit} ${hostOf(one)} ${one.port}`).flatMap((flow) => {
-      const samples = flow.flatMap((one) => {
-        const ms = measure(one);
-        return ms === undefined ? [] : { id: one.requestId, ms };
+  RULES.flatMap(({ kind, measure, minConnections, mergesClients }) => {
+    const hostOf = (connection: Connection): string => (mergesClients?.(connection) ? '' : connection.host);
+    return groupsOf(
+      connections,
+      (connection) => `${connection.unit} ${hostOf(connection)} ${connection.port}`,
+    ).flatMap((flow) => {
+      const samples = flow.flatMap((connection) => {
+        const ms = measure(connection);
+        return ms === undefined ? [] : { id: connection.requestId, ms };
       });
-      if (samples.length < Math.max(1, least?.(flow) ?? 0)) return [];
+      if (samples.length < Math.max(1, minConnections?.(flow) ?? 0)) return [];
       const [first] = flow;
-      const hasProgress = flow.some(isAnsweredPromptly);
+      const hasProgress = flow.some(hasPromptResponse);
       return { kind, unit: first.unit, host: hostOf(first), port: first.port, samples, hasProgress };
     });
   });
@@ -201,9 +218,9 @@ export const measureLookups = (lines: Lines): readonly Measurement[] => {
     const unit = unitOfCgroup(detail('cgroup'));
     return unit && peer && isIP(peer.host) !== 0 ? { flow: { unit, ...peer }, id: `${local.port}` } : [];
   });
-  return groupsOf(queries, ({ flow }) => `${flow.unit} ${flow.host}`).map((same) => ({
+  return groupsOf(queries, ({ flow }) => `${flow.unit} ${flow.host}`).map((group) => ({
     kind: 'wait',
-    ...same[0].flow,
-    samples: same.map(({ id }) => ({ id, ms: 0 })),
+    ...group[0].flow,
+    samples: group.map(({ id }) => ({ id, ms: 0 })),
   }));
 };

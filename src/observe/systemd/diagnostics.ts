@@ -1,4 +1,7 @@
-/** Collects the tasks, open files, sockets and routes of a node's failing instances. No rights are needed. */
+/**
+ * Collects the tasks, open files and sockets of a node's failing instances, and tests whether the node can resolve and
+ * reach their partners, which are the instances that they talk to. No rights are needed.
+ */
 import { isIP } from 'node:net';
 import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
 import {
@@ -23,19 +26,23 @@ import { isFailing, isUp } from '../../model/unit.ts';
 import { type CollectorRun, defineCollector } from './collector.ts';
 import { type Lines, numberedParts } from './parts.ts';
 import { openFilesIn, processCommands, tryEndpoints } from './process-stats.ts';
-import { count, parseBlocks, showCommand } from './properties.ts';
+import { count, type Fields, parseBlocks, showCommand } from './properties.ts';
 import { LISTENING_COMMAND, socketsIn } from './sockets.ts';
 
-const INSTANCES_ASKED = 16;
-const ENDPOINTS_TRIED = 24;
-const NAMES_ASKED = 4;
-const SOCKETS_KEPT = 8;
+const MAX_INSTANCES = 16;
+const MAX_ENDPOINTS = 24;
+const MAX_NAMES = 4;
+const MAX_SOCKETS = 8;
 /** The delay before a node is asked again, because the first answer may predate the full effect of the fault. */
-const AGAIN_MS = 10_000;
+const REPEAT_AFTER_MS = 10_000;
 /** A unit in a crash loop is diagnosed for at most this many of its runs. */
 const MAX_RUNS = 6;
-/** `runs`: how many runs of an instance were diagnosed. `times`: how often the last run was. */
-const UNASKED = { runs: 0, times: 0 };
+/** How many runs of an instance were diagnosed, and how often the last run was. */
+const NO_QUERIES = { runs: 0, queriesOfLastRun: 0 };
+/** Each run is diagnosed at once, and again after `REPEAT_AFTER_MS`. */
+const QUERIES_PER_RUN = 2;
+/** After this many failed queries in a row, the next one waits for `REPEAT_AFTER_MS`. */
+const MAX_FAILURES_IN_ROW = 2;
 const TASKS = { used: ['TasksCurrent', count], limit: ['TasksMax', count] } as const;
 
 /** The numbered parts resolve `localhost` and then `names`. If `localhost` fails, the other results mean nothing. */
@@ -57,7 +64,7 @@ export const diagnosticsParts = (
 /** The ports of an instance, those of its checks first. A check with a host of its own may be about another machine. */
 const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Cluster) => {
   const { checks = [], ports = [] } = serviceByName(topology, service) ?? {};
-  const checked = checks.flatMap((spec) => {
+  const checkedPorts = checks.flatMap((spec) => {
     const { protocol } = kindOf(spec);
     return protocol && [undefined, '127.0.0.1', '{address}'].includes(spec.host)
       ? {
@@ -65,24 +72,32 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
           // A name server needs its port for both TCP and UDP.
           protocol: spec.kind === 'dns' ? undefined : protocol,
           isChecked: true,
-          isOuter: protocol === 'tcp' && spec.host !== '127.0.0.1',
+          isExternalTcp: protocol === 'tcp' && spec.host !== '127.0.0.1',
         }
       : [];
   });
   return [
-    ...checked,
-    ...ports.map((one) => ({ port: one.port, protocol: one.protocol, isChecked: false, isOuter: false })),
-  ].map((one) => ({
-    ...one,
-    port: nodeByName(inventory, node)?.ports.get(one.port) ?? one.port,
+    ...checkedPorts,
+    ...ports.map((entry) => ({
+      port: entry.port,
+      protocol: entry.protocol,
+      isChecked: false,
+      isExternalTcp: false,
+    })),
+  ].map((entry) => ({
+    ...entry,
+    port: nodeByName(inventory, node)?.ports.get(entry.port) ?? entry.port,
   }));
 };
 
 /** A node's address as other nodes use it. The configured one may be that of a tunnel, which means nothing on the nodes. */
 const addressOf = (node: NodeName, { inventory, facts }: Cluster): string | undefined => {
-  const own = facts.processStats.get(node)?.addresses.filter((one) => isIP(one) !== 0) ?? [];
+  const nodeAddresses =
+    facts.processStats.get(node)?.addresses.filter((candidate) => isIP(candidate) !== 0) ?? [];
   const { address = '' } = nodeByName(inventory, node) ?? {};
-  return own.includes(address) ? address : isIP(address) === 0 && own.length === 1 ? own[0] : undefined;
+  if (nodeAddresses.includes(address)) return address;
+  const isHostName = isIP(address) === 0;
+  return isHostName && nodeAddresses.length === 1 ? nodeAddresses[0] : undefined;
 };
 
 /** `path` is `HOST/PORT`. An endpoint with `ifUnreachable` is tried only if that other path cannot be reached. */
@@ -99,117 +114,219 @@ type Endpoint = {
  * that no check uses may log an error for each connection, so it is tried only if the sshd cannot be reached.
  */
 const endpointsOf = (instance: InstanceState, cluster: Cluster): readonly Endpoint[] =>
-  (isUp(instance.unit) ? [instance, ...partnersOf(instance, cluster)] : []).flatMap((to) => {
-    const host = addressOf(to.node, cluster);
+  (isUp(instance.unit) ? [instance, ...partnersOf(instance, cluster)] : []).flatMap((target) => {
+    const host = addressOf(target.node, cluster);
     if (host === undefined) return [];
-    const at = (port: number): Endpoint => ({
-      service: to.service,
-      node: to.node,
+    const endpointAt = (port: number): Endpoint => ({
+      service: target.service,
+      node: target.node,
       port,
       path: `${host}/${port}`,
     });
-    const ports = portsOn(to, cluster);
-    const checked = ports.find((one) => one.isOuter);
-    if (to === instance) return checked ? [at(checked.port)] : [];
-    const sshd = at(SSH_PORT);
-    if (checked) return [at(checked.port), sshd];
+    const ports = portsOn(target, cluster);
+    const checkedPort = ports.find((entry) => entry.isExternalTcp);
+    if (target === instance) return checkedPort ? [endpointAt(checkedPort.port)] : [];
+    const sshd = endpointAt(SSH_PORT);
+    if (checkedPort) return [endpointAt(checkedPort.port), sshd];
     // A service that is checked on loopback may not listen for other nodes at all.
-    const listed = ports.some((one) => one.isChecked)
+    const declaredPort = ports.some((entry) => entry.isChecked)
       ? undefined
-      : ports.find((one) => one.protocol === 'tcp');
-    return listed ? [{ ...at(listed.port), ifUnreachable: sshd.path }, sshd] : [];
+      : ports.find((entry) => entry.protocol === 'tcp');
+    return declaredPort ? [{ ...endpointAt(declaredPort.port), ifUnreachable: sshd.path }, sshd] : [];
   });
 
-const isUnreached = (end: Connection | undefined): boolean => end === 'silent' || end === 'no-route';
+const isUnreachable = (outcome: Connection | undefined): boolean =>
+  outcome === 'silent' || outcome === 'no-route';
 
 /** Makes the node connect to the endpoints, and resolves with the result for each path that was tried. */
 const connectTo = async (
   shell: CollectorRun['shell'],
   endpoints: readonly Endpoint[],
 ): Promise<ReadonlyMap<string, Connection>> => {
-  const tryAll = async (chosen: readonly Endpoint[]) => {
-    const paths = [...new Set(chosen.map(({ path }) => path))].slice(0, ENDPOINTS_TRIED);
+  const tryAll = async (batch: readonly Endpoint[]) => {
+    const paths = [...new Set(batch.map(({ path }) => path))].slice(0, MAX_ENDPOINTS);
     return new Map(paths.length === 0 ? [] : await tryEndpoints(shell, paths));
   };
-  const first = await tryAll(endpoints.filter((one) => one.ifUnreachable === undefined));
-  const second = await tryAll(
-    endpoints.filter(({ ifUnreachable }) => ifUnreachable && isUnreached(first.get(ifUnreachable))),
+  const firstOutcomes = await tryAll(endpoints.filter((endpoint) => endpoint.ifUnreachable === undefined));
+  const fallbackOutcomes = await tryAll(
+    endpoints.filter(({ ifUnreachable }) => ifUnreachable && isUnreachable(firstOutcomes.get(ifUnreachable))),
   );
-  return new Map([...first, ...second]);
+  return new Map([...firstOutcomes, ...fallbackOutcomes]);
 };
 
-const earlierEnd = (instance: InstanceState, to: { node: NodeName; port: number }, cluster: Cluster) =>
-  unitDiagnosticsOf(instance, cluster)?.tries.find(({ node, port }) => node === to.node && port === to.port)
-    ?.end;
+const previousOutcome = (
+  instance: InstanceState,
+  endpoint: { node: NodeName; port: number },
+  cluster: Cluster,
+) =>
+  unitDiagnosticsOf(instance, cluster)?.tries.find(
+    ({ node, port }) => node === endpoint.node && port === endpoint.port,
+  )?.end;
+
+/** The parsed output of one query, for all failing instances of the node. */
+type NodeReading = {
+  readonly atMs: number;
+  readonly sockets: readonly Socket[] | undefined;
+  readonly openFilesOf: ReturnType<typeof openFilesIn>;
+  readonly tasks: readonly (Fields<typeof TASKS> & { id: string })[];
+  /** By `HOST/PORT`. */
+  readonly connectOutcomes: ReadonlyMap<string, Connection>;
+};
+
+/** Selects the part of a reading that concerns one instance. */
+const instanceDiagnostics = (
+  instance: InstanceState,
+  cluster: Cluster,
+  { atMs, sockets, openFilesOf, tasks, connectOutcomes }: NodeReading,
+): UnitDiagnostics => {
+  const { service, unit } = instance;
+  const ports = portsOn(instance, cluster);
+  const isAtExpectedPort = (socket: Socket): boolean =>
+    ports.some(
+      ({ port, protocol = socket.protocol }) => port === socket.port && protocol === socket.protocol,
+    );
+  const { used, limit } = tasks.find(({ id }) => id === (unit?.id ?? unit?.unit)) ?? {};
+  const expectedSockets = sockets?.filter(isAtExpectedPort);
+  const unitSocket =
+    unit && sockets?.find((socket) => socket.protocol === 'tcp' && socket.unit === unit.unit);
+  return {
+    service,
+    atMs,
+    invocation: isUp(unit) ? unit?.invocation : undefined,
+    sockets: expectedSockets?.slice(0, MAX_SOCKETS),
+    ...(unitSocket && expectedSockets?.length === 0 && { otherPort: unitSocket.port }),
+    tasks: used === undefined || limit === undefined ? undefined : { used, limit },
+    files: openFilesOf(unit?.mainPid ?? 0),
+    tries: endpointsOf(instance, cluster).flatMap(({ path, ifUnreachable: _, ...endpoint }) => {
+      const outcome = connectOutcomes.get(path) ?? previousOutcome(instance, endpoint, cluster);
+      return outcome === undefined ? [] : { ...endpoint, end: outcome };
+    }),
+  };
+};
 
 /** `isSettled`: the node was asked twice about the instance's current run. Undefined if the node does not answer. */
-const askDiagnostics = async (
+const readDiagnostics = async (
   { shell, clock }: CollectorRun,
   cluster: Cluster,
-  failing: readonly InstanceState[],
+  instances: readonly InstanceState[],
   namesToResolve: readonly NodeName[],
   isSettled: (instance: InstanceState) => boolean,
 ): Promise<Diagnostics | undefined> => {
   const atMs = clock.now();
-  const running = failing.flatMap(({ unit }) => (unit && isUp(unit) ? unit : []));
-  const asked = diagnosticsParts(
-    running.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
-    running.flatMap(({ mainPid }) => mainPid || []),
+  const runningUnits = instances.flatMap(({ unit }) => (unit && isUp(unit) ? unit : []));
+  const commands = diagnosticsParts(
+    runningUnits.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
+    runningUnits.flatMap(({ mainPid }) => mainPid || []),
     namesToResolve.map((node) => hostNameOf(cluster, node)),
   );
   // A server logs each connection that sends nothing, and MySQL blocks a host after a hundred of them.
-  const endpoints = failing.flatMap((one) =>
-    endpointsOf(one, cluster).flatMap((to) => {
+  const endpoints = instances.flatMap((instance) =>
+    endpointsOf(instance, cluster).flatMap((endpoint) => {
       // Only a new attempt can show that the connection works again.
-      if (isUnreached(earlierEnd(one, to, cluster))) return { ...to, ifUnreachable: undefined };
-      return isSettled(one) ? [] : to;
+      if (isUnreachable(previousOutcome(instance, endpoint, cluster)))
+        return { ...endpoint, ifUnreachable: undefined };
+      return isSettled(instance) ? [] : endpoint;
     }),
   );
-  const [{ ran, parts }, ends] = await Promise.all([shell.parts(asked), connectTo(shell, endpoints)]);
+  const [{ ran, parts }, connectOutcomes] = await Promise.all([
+    shell.parts(commands),
+    connectTo(shell, endpoints),
+  ]);
   if (!ran.ok) return undefined;
-  const resolved: Readonly<Record<string, Lines>> = parts;
-  const resolves = (index: number): boolean => resolved[`item${index}`]?.some((line) => line !== '') === true;
-  const sockets = parts.sockets.some((line) => line.startsWith('Netid '))
-    ? socketsIn(parts.sockets)
-    : undefined;
-  const files = openFilesIn(parts.processes);
-  const tasks = parseBlocks(TASKS, parts.tasks);
+  const lookups: Readonly<Record<string, Lines>> = parts;
+  const resolves = (index: number): boolean => lookups[`item${index}`]?.some((line) => line !== '') === true;
+  const hasSocketTable = parts.sockets.some((line) => line.startsWith('Netid '));
+  const reading: NodeReading = {
+    atMs,
+    sockets: hasSocketTable ? socketsIn(parts.sockets) : undefined,
+    openFilesOf: openFilesIn(parts.processes),
+    tasks: parseBlocks(TASKS, parts.tasks),
+    connectOutcomes,
+  };
   return {
-    names: resolves(0) ? namesToResolve.map((node, at) => ({ node, resolves: resolves(at + 1) })) : [],
-    instances: failing.map((instance): UnitDiagnostics => {
-      const { service, unit } = instance;
-      const ports = portsOn(instance, cluster);
-      const isOwn = (socket: Socket): boolean =>
-        ports.some(
-          ({ port, protocol = socket.protocol }) => port === socket.port && protocol === socket.protocol,
-        );
-      const { used, limit } = tasks.find(({ id }) => id === (unit?.id ?? unit?.unit)) ?? {};
-      const ownSockets = sockets?.filter(isOwn);
-      const otherSocket = unit && sockets?.find((one) => one.protocol === 'tcp' && one.unit === unit.unit);
-      return {
-        service,
-        atMs,
-        invocation: isUp(unit) ? unit?.invocation : undefined,
-        sockets: ownSockets?.slice(0, SOCKETS_KEPT),
-        ...(otherSocket && ownSockets?.length === 0 && { otherPort: otherSocket.port }),
-        tasks: used === undefined || limit === undefined ? undefined : { used, limit },
-        files: files(unit?.mainPid ?? 0),
-        tries: endpointsOf(instance, cluster).flatMap(({ path, ifUnreachable: _, ...to }) => {
-          const end = ends.get(path) ?? earlierEnd(instance, to, cluster);
-          return end === undefined ? [] : { ...to, end };
-        }),
-      };
-    }),
+    names: resolves(0) ? namesToResolve.map((node, index) => ({ node, resolves: resolves(index + 1) })) : [],
+    instances: instances.map((instance) => instanceDiagnostics(instance, cluster, reading)),
   };
 };
 
 type State = {
-  answer?: Diagnostics;
-  askedMs: number;
+  lastResult?: Diagnostics;
+  /** When the last query ended, monotonic ms. */
+  queriedMs: number;
   failuresInRow: number;
   /** By the id of an instance, or the name of a node that is resolved. */
-  asks: Map<string, typeof UNASKED>;
+  queryCounts: Map<string, typeof NO_QUERIES>;
 };
+
+/** The failing instances of a node, and the other nodes whose host names it should resolve. */
+type Targets = { readonly instances: readonly InstanceState[]; readonly namesToResolve: readonly NodeName[] };
+
+const queryCountOf = ({ queryCounts }: State, key: string) => queryCounts.get(key) ?? NO_QUERIES;
+
+const isUndiagnosed = (instance: InstanceState, cluster: Cluster): boolean =>
+  unitDiagnosticsOf(instance, cluster) === undefined;
+
+const isFullyDiagnosed = (instance: InstanceState, cluster: Cluster, state: State): boolean =>
+  !isUndiagnosed(instance, cluster) && queryCountOf(state, instance.id).queriesOfLastRun >= QUERIES_PER_RUN;
+
+/** Whether earlier diagnostics have found a fault of the instance. */
+const isExplained = (instance: InstanceState | undefined, cluster: Cluster): boolean =>
+  instance !== undefined &&
+  (diagnosedFaultOf(instance, cluster) !== undefined || unreachedBy(instance, cluster).length > 0);
+
+const chooseTargets = (cluster: Cluster, node: NodeName, { lastResult }: State): Targets => {
+  const isNodeInvolved =
+    // A failing unit is not listed as a cause while another process answers at its port.
+    cluster.facts.units.get(node)?.units.some(isFailing) ||
+    nodesToDiagnose(cluster.causes, cluster).has(node) ||
+    // A diagnosis can move the node into a cause that has enough sample nodes without it.
+    lastResult?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node }), cluster));
+  const failingInCluster = isNodeInvolved ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
+  const instances = failingInCluster.filter((instance) => instance.node === node).slice(0, MAX_INSTANCES);
+  const partners = [...instances, ...failingInCluster]
+    .slice(0, MAX_INSTANCES)
+    .flatMap((instance) => (isUp(instance.unit) ? partnersOf(instance, cluster) : []));
+  const namesToResolve = [...new Set(partners.map((partner) => partner.node))]
+    .filter((name) => name !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, name)))
+    .slice(0, MAX_NAMES);
+  return { instances, namesToResolve };
+};
+
+const isQueryDue = (
+  { instances, namesToResolve }: Targets,
+  cluster: Cluster,
+  state: State,
+  nowMs: number,
+): boolean => {
+  const hasWaited = nowMs - state.queriedMs >= REPEAT_AFTER_MS;
+  const isInstanceDue = (instance: InstanceState): boolean => {
+    if (isUndiagnosed(instance, cluster)) return queryCountOf(state, instance.id).runs < MAX_RUNS;
+    return hasWaited && (!isFullyDiagnosed(instance, cluster, state) || isExplained(instance, cluster));
+  };
+  const hasNewName = namesToResolve.some((name) => queryCountOf(state, name).queriesOfLastRun === 0);
+  const mayRetry = state.failuresInRow < MAX_FAILURES_IN_ROW || hasWaited;
+  return (instances.some(isInstanceDue) || hasNewName) && mayRetry;
+};
+
+/** Stores the result of a successful query, and counts the query for each of its targets. */
+const recordResult = (state: State, result: Diagnostics, { instances }: Targets, cluster: Cluster): void => {
+  state.failuresInRow = 0;
+  state.lastResult = result;
+  const idsWithNewRun = new Set<string>(
+    instances.filter((instance) => isUndiagnosed(instance, cluster)).map(({ id }) => id),
+  );
+  for (const [key, { runs, queriesOfLastRun }] of state.queryCounts) {
+    if (idsWithNewRun.has(key)) state.queryCounts.set(key, { runs: runs + 1, queriesOfLastRun: 1 });
+    else state.queryCounts.set(key, { runs, queriesOfLastRun: queriesOfLastRun + 1 });
+  }
+};
+
+const restrictTo = ({ instances, namesToResolve }: Targets, result: Diagnostics): Diagnostics => ({
+  instances: result.instances.filter(({ service }) =>
+    instances.some((instance) => instance.service === service),
+  ),
+  names: result.names.filter(({ node }) => namesToResolve.includes(node)),
+});
 
 /**
  * Diagnoses each new fault, and once more a little later. After that the node is asked only while the diagnosis is the
@@ -223,55 +340,26 @@ export const diagnosticsCollector = defineCollector({
   everyMs: 4000,
   maySlowDown: () => true,
   dueAt: ['fault'],
-  isDue: (now, before) => now.units.some(isFailing) && before?.units.some(isFailing) !== true,
+  isDue: (current, previous) => current.units.some(isFailing) && previous?.units.some(isFailing) !== true,
   // The answer can change the cause, so these commands go first.
   priority: 1,
-  newState: (): State => ({ askedMs: -Infinity, failuresInRow: 0, asks: new Map() }),
+  newState: (): State => ({ queriedMs: -Infinity, failuresInRow: 0, queryCounts: new Map() }),
   read: async (run, state) => {
     const { cluster, clock } = run;
-    const node = run.node.name;
     if (cluster === undefined) return undefined;
-    const isExplained = (one: InstanceState | undefined): boolean =>
-      one !== undefined &&
-      (diagnosedFaultOf(one, cluster) !== undefined || unreachedBy(one, cluster).length > 0);
-    const isAsked =
-      // A failing unit is not listed as a cause while another process answers at its port.
-      cluster.facts.units.get(node)?.units.some(isFailing) ||
-      nodesToDiagnose(cluster.causes, cluster).has(node) ||
-      // A diagnosis can move the node into a cause that has enough sample nodes without it.
-      state.answer?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node })));
-    const all = isAsked ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
-    const failing = all.filter((one) => one.node === node).slice(0, INSTANCES_ASKED);
-    const partners = [...failing, ...all]
-      .slice(0, INSTANCES_ASKED)
-      .flatMap((one) => (isUp(one.unit) ? partnersOf(one, cluster) : []));
-    const namesToResolve = [...new Set(partners.map((one) => one.node))]
-      .filter((other) => other !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, other)))
-      .slice(0, NAMES_ASKED);
-    const topics = [...failing.map(({ id }) => id), ...namesToResolve];
-    const asksOf = (topic: string) => state.asks.get(topic) ?? UNASKED;
-    state.asks = new Map(topics.map((topic) => [topic, asksOf(topic)]));
-    const hasWaited = clock.monotonic() - state.askedMs >= AGAIN_MS;
-    const isNew = (one: InstanceState): boolean => unitDiagnosticsOf(one, cluster) === undefined;
-    const isSettled = (one: InstanceState): boolean => !isNew(one) && asksOf(one.id).times >= 2;
-    const isDue = (one: InstanceState): boolean =>
-      isNew(one) ? asksOf(one.id).runs < MAX_RUNS : hasWaited && (!isSettled(one) || isExplained(one));
-    const isWanted = failing.some(isDue) || namesToResolve.some((other) => asksOf(other).times === 0);
-    if (isWanted && (state.failuresInRow < 2 || hasWaited)) {
-      const fresh = await askDiagnostics(run, cluster, failing, namesToResolve, isSettled);
-      state.askedMs = clock.monotonic();
-      state.failuresInRow = fresh === undefined ? state.failuresInRow + 1 : 0;
-      state.answer = fresh ?? state.answer;
-      const begun = new Set<string>(failing.filter(isNew).map(({ id }) => id));
-      for (const [topic, { runs, times }] of fresh === undefined ? [] : state.asks)
-        state.asks.set(topic, begun.has(topic) ? { runs: runs + 1, times: 1 } : { runs, times: times + 1 });
+    const targets = chooseTargets(cluster, run.node.name, state);
+    const { instances, namesToResolve } = targets;
+    // The counts of former targets are dropped, so that their next fault is diagnosed anew.
+    const keys = [...instances.map(({ id }) => id), ...namesToResolve];
+    state.queryCounts = new Map(keys.map((key) => [key, queryCountOf(state, key)]));
+    if (isQueryDue(targets, cluster, state, clock.monotonic())) {
+      const isSettled = (instance: InstanceState): boolean => isFullyDiagnosed(instance, cluster, state);
+      const result = await readDiagnostics(run, cluster, instances, namesToResolve, isSettled);
+      state.queriedMs = clock.monotonic();
+      if (result === undefined) state.failuresInRow += 1;
+      else recordResult(state, result, targets, cluster);
     }
-    state.answer &&= {
-      instances: state.answer.instances.filter(({ service }) =>
-        failing.some((one) => one.service === service),
-      ),
-      names: state.answer.names.filter((one) => namesToResolve.includes(one.node)),
-    };
-    return state.answer;
+    state.lastResult &&= restrictTo(targets, state.lastResult);
+    return state.lastResult;
   },
 });

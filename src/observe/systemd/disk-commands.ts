@@ -7,8 +7,8 @@
 /** After this long a command counts as hanging, and is killed if it can be. */
 export const HANG_S = 2;
 /** A hanging command that could be killed is run again after this time. The pause then doubles up to the maximum. */
-const FIRST_REST_MS = 60_000;
-const LONGEST_REST_MS = 600_000;
+const FIRST_BACKOFF_MS = 60_000;
+const MAX_BACKOFF_MS = 600_000;
 
 export type DiskCommand = {
   /** The part of the output that the command prints. */
@@ -48,7 +48,7 @@ export type DiskPlan = {
   readonly ask: readonly DiskCommand[];
   /** The commands that are left out, because they hang. */
   readonly held: readonly DiskCommand[];
-  /** The held commands whose process is still there. */
+  /** The skipped commands whose process is still there. */
   readonly stuck: readonly DiskCommand[];
 };
 
@@ -66,14 +66,18 @@ export type DiskSituation = {
 export const planDisks = (situation: DiskSituation): DiskPlan => {
   const { mounts, folders, isBusybox, processes, hanging, nowMs } = situation;
   const isStuck = (command: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(command)));
-  const isHeld = (command: DiskCommand): boolean =>
+  const isSkipped = (command: DiskCommand): boolean =>
     isStuck(command) || nowMs < (hanging.get(keyOf(command))?.untilMs ?? 0);
   /** A command for all paths is not run until each path that has hung has answered again. */
-  const choose = (together: readonly DiskCommand[], singly: readonly DiskCommand[]) =>
-    together.some(isHeld) || singly.some((command) => isStuck(command) || hanging.has(keyOf(command)))
-      ? [...together.filter((command) => command.path === undefined && isHeld(command)), ...singly]
-      : together;
-  const all = [
+  const choose = (combinedCommands: readonly DiskCommand[], perPathCommands: readonly DiskCommand[]) => {
+    const hasHangingPath = perPathCommands.some((command) => isStuck(command) || hanging.has(keyOf(command)));
+    if (!combinedCommands.some(isSkipped) && !hasHangingPath) return combinedCommands;
+    return [
+      ...combinedCommands.filter((command) => command.path === undefined && isSkipped(command)),
+      ...perPathCommands,
+    ];
+  };
+  const commands = [
     ...choose(
       mountCommands(isBusybox),
       mounts.flatMap((mount) => mountCommands(isBusybox, mount)),
@@ -83,26 +87,30 @@ export const planDisks = (situation: DiskSituation): DiskPlan => {
       folders.flatMap((folder) => folderCommands(isBusybox, [folder])),
     ),
   ];
-  return { ask: all.filter((one) => !isHeld(one)), held: all.filter(isHeld), stuck: all.filter(isStuck) };
+  return {
+    ask: commands.filter((command) => !isSkipped(command)),
+    held: commands.filter(isSkipped),
+    stuck: commands.filter(isStuck),
+  };
 };
 
 /**
- * Updates the hanging commands after a round in which the `late` ones timed out. A stuck command may run again as soon
+ * Updates the hanging commands after a round in which some may have timed out. A stuck command may run again as soon
  * as its process has ended, because its mount is back then.
  */
 export const hangingAfter = (
-  before: Hanging,
+  previous: Hanging,
   { held, stuck }: DiskPlan,
-  late: readonly DiskCommand[],
+  timedOutCommands: readonly DiskCommand[],
   nowMs: number,
 ): Hanging =>
   new Map(
-    [...held, ...late].map((command) => {
-      const known = before.get(keyOf(command));
+    [...held, ...timedOutCommands].map((command) => {
+      const backoff = previous.get(keyOf(command));
       if (stuck.includes(command)) return [keyOf(command), { untilMs: 0, restMs: 0 }];
-      if (known !== undefined && held.includes(command)) return [keyOf(command), known];
-      const restMs = Math.min(LONGEST_REST_MS, 2 * (known?.restMs ?? 0) || FIRST_REST_MS);
-      return [keyOf(command), { untilMs: nowMs + restMs, restMs }];
+      if (backoff !== undefined && held.includes(command)) return [keyOf(command), backoff];
+      const backoffMs = Math.min(MAX_BACKOFF_MS, 2 * (backoff?.restMs ?? 0) || FIRST_BACKOFF_MS);
+      return [keyOf(command), { untilMs: nowMs + backoffMs, restMs: backoffMs }];
     }),
   );
 
@@ -112,9 +120,9 @@ export const hangingAfter = (
  */
 export const unanswered = (
   { ask, held, stuck }: DiskPlan,
-  late: readonly DiskCommand[],
+  timedOutCommands: readonly DiskCommand[],
 ): readonly DiskCommand[] => {
-  const isReplaced = (one: DiskCommand): boolean =>
-    one.path === undefined && stuck.includes(one) && ask.some(({ part }) => part === one.part);
-  return [...held.filter((one) => !isReplaced(one)), ...late];
+  const isReplaced = (command: DiskCommand): boolean =>
+    command.path === undefined && stuck.includes(command) && ask.some(({ part }) => part === command.part);
+  return [...held.filter((command) => !isReplaced(command)), ...timedOutCommands];
 };

@@ -38,7 +38,7 @@ export type FeedSession = {
   /** Reports that the command works and sends the expected data. */
   readonly live: () => void;
   /** Closes the command and reports why; its further output is ignored. */
-  readonly fail: (trouble: FeedTrouble) => void;
+  readonly fail: (problem: FeedTrouble) => void;
 };
 
 export type FeedOptions = {
@@ -48,8 +48,11 @@ export type FeedOptions = {
   /** Decides which feed is closed first when sshd allows too few sessions. The default is the name of the feed. */
   readonly use?: Use;
   readonly command: readonly string[];
-  /** Returns another command for the same data, to try after the command `refused`. */
-  readonly fallback?: (refused: readonly string[], refusal: FeedTrouble) => readonly string[] | undefined;
+  /** Returns another command for the same data, to try after the command `refusedCommand`. */
+  readonly fallback?: (
+    refusedCommand: readonly string[],
+    refusal: FeedTrouble,
+  ) => readonly string[] | undefined;
   /** Starts reading stdout; the returned function ends that and is called once, when this run is over. */
   readonly read: (session: FeedSession) => () => void;
   /** Recognises an end with a specific reason; undefined selects the general description. */
@@ -62,28 +65,30 @@ export type FeedOptions = {
 
 export type Feed = {
   /** Must be called for each new state of the node's connection; opens the command when the connection is up. */
-  readonly onLink: (link: LinkState) => void;
+  readonly onLink: (state: LinkState) => void;
   /** Closes the feed for good; nothing is reported any more. */
   readonly close: () => void;
 };
 
-/** Delay before the next attempt, ms, after `tries` failures in a row. */
-export const feedRetryMs = (kind: FeedTrouble['kind'], tries: number): number =>
+/** Delay before the next attempt, ms, after `failuresInRow` failures in a row. */
+export const feedRetryMs = (kind: FeedTrouble['kind'], failuresInRow: number): number =>
   kind === 'refused'
     ? REFUSED_RETRY_MS
-    : Math.min(SLOWEST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, tries - 1), 10));
+    : Math.min(SLOWEST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, failuresInRow - 1), 10));
 
 /** Describes why a command ended that should have kept running. */
-export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedTrouble => {
+export const troubleOf = (end: OpenEnd, program: string, installRemedy: string): FeedTrouble => {
   if (end.kind === 'failed') return { kind: 'ended', detail: end.failure.detail, remedy: end.failure.remedy };
   // The shell exits with 126 when a program may not be run and with 127 when it does not exist.
-  if (end.exitCode === 127) return { kind: 'refused', detail: `${program} is not there`, remedy: missing };
-  if (end.exitCode === 126) return { kind: 'refused', detail: `${program} may not be run`, remedy: missing };
+  if (end.exitCode === 127)
+    return { kind: 'refused', detail: `${program} is not there`, remedy: installRemedy };
+  if (end.exitCode === 126)
+    return { kind: 'refused', detail: `${program} may not be run`, remedy: installRemedy };
   const errorText = end.stderr.trim().split('\n').at(-1) ?? '';
-  const ended = `${program} ended with ${end.exitCode}`;
+  const summary = `${program} ended with ${end.exitCode}`;
   return {
     kind: 'ended',
-    detail: errorText === '' ? ended : `${ended}: ${errorText}`,
+    detail: errorText === '' ? summary : `${summary}: ${errorText}`,
     remedy: 'plasmatop reconnects automatically',
   };
 };
@@ -91,75 +96,75 @@ export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedT
 /** Creates an idle feed; it opens as soon as `onLink` reports that the connection is up. */
 export const createFeed = (options: FeedOptions): Feed => {
   const { node, feed, link, clock, observe } = options;
-  let reported: FeedState | undefined;
+  let reportedState: FeedState | undefined;
   /** Ends the current run, if there is one. */
-  let end: (() => void) | undefined;
+  let endCurrentRun: (() => void) | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
-  let tries = 0;
+  let failuresInRow = 0;
   let argv = options.command;
-  let closed = false;
+  let isClosed = false;
 
   const report = (state: FeedState): void => {
-    if (closed) return;
+    if (isClosed) return;
     const isSame =
-      reported?.state === state.state &&
-      (reported.state !== 'failed' || state.state !== 'failed' || reported.detail === state.detail);
+      reportedState?.state === state.state &&
+      (reportedState.state !== 'failed' || state.state !== 'failed' || reportedState.detail === state.detail);
     if (isSame) return;
-    reported = state;
+    reportedState = state;
     observe({ kind: 'feed', node, feed, state });
   };
 
-  const retry = (trouble: FeedTrouble): void => {
-    if (closed) return;
-    const fallback = trouble.kind === 'refused' ? options.fallback?.(argv, trouble) : undefined;
+  const retry = (problem: FeedTrouble): void => {
+    if (isClosed) return;
+    const fallback = problem.kind === 'refused' ? options.fallback?.(argv, problem) : undefined;
     argv = fallback ?? options.command;
     if (fallback !== undefined) {
       void open();
       return;
     }
-    tries += 1;
+    failuresInRow += 1;
     report({
       state: 'failed',
       sinceMs: clock.now(),
-      detail: sanitiseLine(trouble.detail, DETAIL_CHARS),
-      remedy: sanitiseLine(trouble.remedy, DETAIL_CHARS),
+      detail: sanitiseLine(problem.detail, DETAIL_CHARS),
+      remedy: sanitiseLine(problem.remedy, DETAIL_CHARS),
     });
     // Without a connection there is no retry; `onLink` opens the command when the connection is back.
     if (link.state().state !== 'up') return;
-    retryTimer = setTimeout(() => void open(), feedRetryMs(trouble.kind, tries));
+    retryTimer = setTimeout(() => void open(), feedRetryMs(problem.kind, failuresInRow));
   };
 
   const open = async (): Promise<void> => {
-    const program = argv.find((word) => word !== 'sudo' && !word.startsWith('-')) ?? '';
+    const program = argv.find((argument) => argument !== 'sudo' && !argument.startsWith('-')) ?? '';
     const startedMs = clock.monotonic();
     let cleanUp: (() => void) | undefined;
     let command: OpenCommand | undefined;
     let isOver = false;
-    const finish = (trouble?: FeedTrouble): void => {
+    const finish = (problem?: FeedTrouble): void => {
       if (isOver) return;
       isOver = true;
-      end = undefined;
+      endCurrentRun = undefined;
       cleanUp?.();
       command?.close();
-      if (trouble === undefined) return;
-      if (clock.monotonic() - startedMs >= STABLE_MS) tries = 0;
-      retry(trouble);
+      if (problem === undefined) return;
+      if (clock.monotonic() - startedMs >= STABLE_MS) failuresInRow = 0;
+      retry(problem);
     };
-    end = finish;
+    endCurrentRun = finish;
     // A failure stays visible during a retry and is replaced only when the retry succeeds.
-    if (reported?.state !== 'failed') report({ state: 'opening', sinceMs: clock.now() });
-    const opened = await link.open(argv, options.use ?? feed);
-    if (!opened.ok) {
-      finish(troubleOf({ kind: 'failed', failure: opened.failure }, program, options.missing));
+    if (reportedState?.state !== 'failed') report({ state: 'opening', sinceMs: clock.now() });
+    const openResult = await link.open(argv, options.use ?? feed);
+    if (!openResult.ok) {
+      finish(troubleOf({ kind: 'failed', failure: openResult.failure }, program, options.missing));
       return;
     }
-    command = opened.command;
+    command = openResult.command;
     if (isOver) {
       command.close();
       return;
     }
-    void command.ended.then((how) =>
-      finish(options.explain?.(how) ?? troubleOf(how, program, options.missing)),
+    void command.ended.then((commandEnd) =>
+      finish(options.explain?.(commandEnd) ?? troubleOf(commandEnd, program, options.missing)),
     );
     cleanUp = options.read({
       command,
@@ -176,16 +181,16 @@ export const createFeed = (options: FeedOptions): Feed => {
   return {
     onLink: ({ state }) => {
       clearTimeout(retryTimer);
-      if (closed || end !== undefined || state !== 'up') return;
+      if (isClosed || endCurrentRun !== undefined || state !== 'up') return;
       // A new connection is a new login, and the account may have got more rights meanwhile.
       argv = options.command;
-      tries = 0;
+      failuresInRow = 0;
       void open();
     },
     close: () => {
-      closed = true;
+      isClosed = true;
       clearTimeout(retryTimer);
-      end?.();
+      endCurrentRun?.();
     },
   };
 };

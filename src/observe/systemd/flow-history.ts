@@ -1,6 +1,7 @@
 /**
- * Compares each flow of a node with its own past. Long polls, subscriptions and large pools are always there, so only
- * what exceeds the usual level is reported. A history is changed in place, and has no I/O and no clock.
+ * Compares each flow of a node with its own past. A flow is all connections between one unit and one server port. Long
+ * polls, subscriptions and large pools are always there, so only what exceeds the usual level is reported. A history is
+ * changed in place, and has no I/O and no clock.
  */
 
 import type { Suspicion } from '../../diagnose/signals/waits.ts';
@@ -22,6 +23,7 @@ const UNUSUAL_FACTOR = 3;
 const MAX_FLOWS = 500;
 const MAX_IDS = 200;
 
+/** The number of connections of a flow, their longest duration, and the ids of their requests. */
 type Level = { readonly count: number; readonly ms: number; readonly ids: ReadonlySet<string> };
 
 /** Consecutive readings in which a flow was above its usual level. Times are by our clock, ms. */
@@ -44,9 +46,9 @@ export const newFlowHistory = (): FlowHistory => ({
 const keyOf = ({ kind, unit, host, port }: Measurement): string => `${kind} ${unit} ${host} ${port}`;
 
 const longestMs = (samples: Measurement['samples']): number =>
-  samples.reduce((most, { ms }) => Math.max(most, ms), 0);
+  samples.reduce((maxMs, { ms }) => Math.max(maxMs, ms), 0);
 
-const raised = (level: Level | undefined, samples: Measurement['samples']): Level => ({
+const raiseLevel = (level: Level | undefined, samples: Measurement['samples']): Level => ({
   count: Math.max(level?.count ?? 0, samples.length),
   ms: Math.max(level?.ms ?? 0, longestMs(samples)),
   ids: new Set([...(level?.ids ?? []), ...samples.map(({ id }) => id)].slice(-MAX_IDS)),
@@ -62,21 +64,25 @@ const exceeds = ({ kind, samples }: Measurement, usual: Level): boolean => {
 const isUsual = ({ usual }: FlowHistory, measurement: Measurement, nowMs: number): boolean => {
   const level = usual.get(keyOf(measurement));
   if (level === undefined) return false;
-  const known = measurement.samples.filter(({ id }) => level.ids.has(id));
-  const updated = raised(level, known);
+  const knownSamples = measurement.samples.filter(({ id }) => level.ids.has(id));
+  const updatedLevel = raiseLevel(level, knownSamples);
   const isApproached = measurement.samples.length >= level.count / 2;
-  usual.set(keyOf(measurement), { ...updated, seenMs: isApproached ? nowMs : level.seenMs });
-  return !exceeds(measurement, updated);
+  usual.set(keyOf(measurement), { ...updatedLevel, seenMs: isApproached ? nowMs : level.seenMs });
+  return !exceeds(measurement, updatedLevel);
 };
 
-const extend = (before: Episode | undefined, { samples, ...flow }: Measurement, nowMs: number): Episode => ({
+const extendEpisode = (
+  previous: Episode | undefined,
+  { samples, ...flow }: Measurement,
+  nowMs: number,
+): Episode => ({
   ...flow,
   count: samples.length,
   // A reading may catch a slow request at its very beginning, so the longest wait of the episode counts.
-  ...pick(raised(before, samples), 'ms', 'ids'),
-  sinceMs: before?.sinceMs ?? nowMs,
+  ...pick(raiseLevel(previous, samples), 'ms', 'ids'),
+  sinceMs: previous?.sinceMs ?? nowMs,
   lastMs: nowMs,
-  readings: (before?.readings ?? 0) + 1,
+  readings: (previous?.readings ?? 0) + 1,
 });
 
 /** Returns whether this reading belongs to the baseline. What was learned just before a fault showed is discarded. */
@@ -110,11 +116,11 @@ export const addReading = (
   for (const measurement of largestFirst.slice(0, MAX_FLOWS)) {
     if (!isLearning && isUsual(history, measurement, nowMs)) continue;
     const key = keyOf(measurement);
-    const episode = extend(episodes.get(key), measurement, nowMs);
+    const episode = extendEpisode(episodes.get(key), measurement, nowMs);
     episodes.set(key, episode);
     const isNewNormal = suspicion !== 'harmful' && nowMs - episode.sinceMs > REBASELINE_MS;
     if (isLearning || isNewNormal)
-      usual.set(key, { ...raised(usual.get(key), measurement.samples), seenMs: nowMs });
+      usual.set(key, { ...raiseLevel(usual.get(key), measurement.samples), seenMs: nowMs });
   }
   if (isLearning && history.hasBaseline) episodes.clear();
   for (const key of [...usual.keys()].slice(0, -MAX_FLOWS)) usual.delete(key);

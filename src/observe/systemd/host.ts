@@ -8,7 +8,7 @@ import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import { type DiskCommand, HANG_S } from './disk-commands.ts';
 import { type Command, marker, splitAtMarkers } from './parts.ts';
 
-const MOUNTS_ASKED = 32;
+const MAX_MOUNTS = 32;
 const PATH_CHARS = 200;
 
 /** The parts of the output. The parts about disks repeat for each command, so `parseParts` cannot split them. */
@@ -26,7 +26,7 @@ const PROC_TERMS = [
   'cpu ',
 ] as const;
 
-const SHUTDOWN = '/run/systemd/shutdown/scheduled';
+const SHUTDOWN_FILE = '/run/systemd/shutdown/scheduled';
 
 /**
  * systemd recreates the folder of its generators each time it loads the units. The command compares ctime, because a
@@ -64,19 +64,19 @@ const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
 ];
 
 /**
- * Builds the shell line of the host collector. Each part may be missing on a node. `asksSystemd` adds the list of
+ * Builds the shell line of the host collector. Each part may be missing on a node. `listsFailedUnits` adds the list of
  * failed units, which costs the node more than all the rest.
  */
-export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true): string =>
+export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits = true): string =>
   remoteSequence([
     ['echo', marker('begin')],
     // The clock is read first, as close as possible to the time at which the command was sent.
     NOW,
     [
-      ...['grep', '-s', ...PROC_TERMS.flatMap((word) => ['-e', word]), '-e', 'USEC', '-e', 'MODE'],
+      ...['grep', '-s', ...PROC_TERMS.flatMap((term) => ['-e', term]), '-e', 'USEC', '-e', 'MODE'],
       ...['/proc/loadavg', '/proc/meminfo', '/proc/stat'],
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
-      SHUTDOWN,
+      SHUTDOWN_FILE,
     ],
     ...diskCommands(commands),
     ['echo', marker('mounts')],
@@ -84,10 +84,10 @@ export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true
     [
       'grep',
       '-as',
-      ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((word) => ['-e', word]),
+      ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((term) => ['-e', term]),
       '/proc/self/mountinfo',
     ],
-    ...(asksSystemd ? FAILED_UNITS : []),
+    ...(listsFailedUnits ? FAILED_UNITS : []),
     ['echo', marker('files')],
     CHANGED_FILES,
     ['findmnt', '-n', '-o', 'VFS-OPTIONS', '-T', '/etc/systemd/system'],
@@ -95,19 +95,19 @@ export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true
   ]);
 
 const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
-  const [found] = lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
-  return found === undefined ? undefined : Number(found);
+  const [digits] = lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  return digits === undefined ? undefined : Number(digits);
 };
 
 /** In `/proc/self/mountinfo`, a blank in a path is written as \040. */
 const unescapeMount = (text: string): string =>
   text.replace(/\\([0-7]{3})/gu, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
 
-const WRITABLE = /^(?:ext[234]|xfs|btrfs|f2fs)$/u;
+const WRITABLE_TYPE = /^(?:ext[234]|xfs|btrfs|f2fs)$/u;
 /** An image of one of these formats is always full. */
 const IMAGE = /^(?:squashfs|iso9660|udf|erofs|cramfs)$/u;
 
-const OF_PROGRAMS = /^\/(?:proc|sys|run|var\/lib\/(?:kubelet|docker|containers))\//u;
+const RUNTIME_MOUNT = /^\/(?:proc|sys|run|var\/lib\/(?:kubelet|docker|containers))\//u;
 
 type Mount = {
   /** The same for all mounts of a file system. */
@@ -117,34 +117,37 @@ type Mount = {
   readonly holdsData: boolean;
   readonly isImage: boolean;
   readonly isRemote: boolean;
-  readonly readOnly?: 'error' | 'chosen';
+  readonly readOnly?: 'error' | 'deliberate';
 };
 
 /** A deliberate read-only mount has `ro` among its mount options. After an error, only the superblock has it. */
-const readOnlyOf = (type: string, mount: string, fileSystem: string): Mount['readOnly'] => {
+const readOnlyOf = (type: string, mountOptions: string, superblockOptions: string): Mount['readOnly'] => {
   const has = (options: string, option: string): boolean => options.split(',').includes(option);
-  if (has(fileSystem, 'emergency_ro')) return 'error';
-  if (has(mount, 'ro')) return 'chosen';
-  if (!has(fileSystem, 'ro')) return undefined;
-  return WRITABLE.test(type) ? 'error' : 'chosen';
+  if (has(superblockOptions, 'emergency_ro')) return 'error';
+  if (has(mountOptions, 'ro')) return 'deliberate';
+  if (!has(superblockOptions, 'ro')) return undefined;
+  return WRITABLE_TYPE.test(type) ? 'error' : 'deliberate';
 };
 
+const mayHoldData = (target: string, source: string, type: string): boolean => {
+  if (target === '/' || source.startsWith('/dev/') || REMOTE.test(type)) return true;
+  return type === 'tmpfs' ? !RUNTIME_MOUNT.test(target) : type === 'zfs' || type === 'fuse';
+};
+
+/** Parses mountinfo: `ID PARENT DEVICE ROOT TARGET OPTIONS [TAGS] - TYPE SOURCE SUPERBLOCK_OPTIONS`. */
 const mountsIn = (lines: readonly string[]): readonly Mount[] =>
   lines.flatMap((line): Mount | [] => {
     const fields = line.split(' ');
-    const end = fields.indexOf('-', 6);
-    const [, , device, , target, mount = ''] = fields;
-    const [type = '', source = '', fileSystem = ''] = end < 0 ? [] : fields.slice(end + 1);
+    const separatorIndex = fields.indexOf('-', 6);
+    const [, , device, , target, mountOptions = ''] = fields;
+    const [type = '', source = '', superblockOptions = ''] =
+      separatorIndex < 0 ? [] : fields.slice(separatorIndex + 1);
     if (device === undefined || target === undefined || type === '') return [];
-    const readOnly = readOnlyOf(type, mount, fileSystem);
+    const readOnly = readOnlyOf(type, mountOptions, superblockOptions);
     return {
       device,
       target: sanitiseLine(unescapeMount(target), PATH_CHARS),
-      holdsData:
-        target === '/' ||
-        source.startsWith('/dev/') ||
-        REMOTE.test(type) ||
-        (type === 'tmpfs' ? !OF_PROGRAMS.test(target) : type === 'zfs' || type === 'fuse'),
+      holdsData: mayHoldData(target, source, type),
       isImage: IMAGE.test(type),
       isRemote: REMOTE.test(type),
       ...(readOnly !== undefined && { readOnly }),
@@ -158,11 +161,11 @@ const PLAIN_PATH = /^\/[\w ./:,@%+=-]*$/u;
 export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
   const mounts = mountsIn(lines)
     .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
-    .toSorted((one, other) => one.target.length - other.target.length);
-  const places = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap(
-    ([one]) => one?.target ?? [],
+    .toSorted((a, b) => a.target.length - b.target.length);
+  const mountPoints = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap(
+    ([mount]) => mount?.target ?? [],
   );
-  return [...new Set(places)].slice(0, MOUNTS_ASKED);
+  return [...new Set(mountPoints)].slice(0, MAX_MOUNTS);
 };
 
 /**
@@ -170,7 +173,7 @@ export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
  * systems, such as `nas:/srv` and `//nas/srv`, are taken from the list of mounts instead.
  */
 const DISK =
-  /^(?!\S*:|\/\/)\S+ +(?<size>\d+) +(?:(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%|(?<avail>\d+) +(?<ownInodes>\d+|-) +(?<ownFree>\d+|-)(?: +(?<used>\d+))?) +(?<target>\/.*)$/u;
+  /^(?!\S*:|\/\/)\S+ +(?<size>\d+) +(?:(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%|(?<avail>\d+) +(?<gnuInodes>\d+|-) +(?<gnuFreeInodes>\d+|-)(?: +(?<used>\d+))?) +(?<target>\/.*)$/u;
 
 /**
  * `df` lists most file systems once, so their other mount points come from `mounts`. Only some of those may be
@@ -181,36 +184,36 @@ const fileSystemsIn = (
   inodeLines: readonly string[],
   mounts: readonly Mount[],
 ): readonly FileSystem[] => {
-  const seen = new Set<string>();
+  const seenDevices = new Set<string>();
   const inodesAt = new Map(
     inodeLines.flatMap((line) => {
-      const { size: all, posixAvail: free, target } = DISK.exec(line)?.groups ?? {};
-      return target === undefined ? [] : [[target, { all, free }] as const];
+      const { size: total, posixAvail: free, target } = DISK.exec(line)?.groups ?? {};
+      return target === undefined ? [] : [[target, { total, free }] as const];
     }),
   );
   return lines.flatMap((line): FileSystem[] => {
     const { posixUsed, posixAvail, ...columns } = DISK.exec(line)?.groups ?? {};
-    const { size, avail = posixAvail, used = posixUsed, ownInodes, ownFree, target } = columns;
+    const { size, avail = posixAvail, used = posixUsed, gnuInodes, gnuFreeInodes, target } = columns;
     if (target === undefined || Number(size) === 0) return [];
-    const { all: inodes = ownInodes, free: freeInodes = ownFree } = inodesAt.get(target) ?? {};
+    const { total: inodes = gnuInodes, free: freeInodes = gnuFreeInodes } = inodesAt.get(target) ?? {};
     const listedPath = sanitiseLine(target, PATH_CHARS);
     const listedMount = mounts.findLast((mount) => mount.target === listedPath);
-    const use = {
+    const usage = {
       sizeKib: Number(size),
       freeKib: Number(avail),
       ...(used !== undefined && { usedKib: Number(used) }),
       ...(Number(inodes) > 0 && { freeInodes: Number(freeInodes) }),
     };
-    if (listedMount === undefined) return [{ mounts: [listedPath], ...use }];
+    if (listedMount === undefined) return [{ mounts: [listedPath], ...usage }];
     // btrfs has a line for each subvolume.
-    if (listedMount.isImage || seen.has(listedMount.device)) return [];
-    seen.add(listedMount.device);
-    const all = [listedMount, ...mounts.filter(({ device }) => device === listedMount.device)];
-    return [...Map.groupBy(all, ({ readOnly }) => readOnly)].map(([readOnly, same]) => ({
-      mounts: [...new Set(same.map((mount) => mount.target))],
-      ...use,
+    if (listedMount.isImage || seenDevices.has(listedMount.device)) return [];
+    seenDevices.add(listedMount.device);
+    const deviceMounts = [listedMount, ...mounts.filter(({ device }) => device === listedMount.device)];
+    return [...Map.groupBy(deviceMounts, ({ readOnly }) => readOnly)].map(([readOnly, group]) => ({
+      mounts: [...new Set(group.map((mount) => mount.target))],
+      ...usage,
       ...(readOnly !== undefined && { isReadOnly: true }),
-      ...(readOnly === 'chosen' && { isChosen: true }),
+      ...(readOnly === 'deliberate' && { isChosen: true }),
     }));
   });
 };
@@ -234,7 +237,9 @@ const linkedFoldersIn = (
 ): NonNullable<HostFacts['linkedFolders']> => {
   const byDevice = fromStat.map((line) => {
     const [, device, folder = ''] = ON_DEVICE.exec(line) ?? [];
-    const targets = mounts.flatMap((one) => (one.device === deviceText(Number(device)) ? one.target : []));
+    const targets = mounts.flatMap((mount) =>
+      mount.device === deviceText(Number(device)) ? mount.target : [],
+    );
     return [folder, targets.find((target) => target === mountAbove(folder, host)) ?? targets[0]];
   });
   return [...fromDf.map((line) => FOLDER.exec(line)?.slice(1) ?? []), ...byDevice].flatMap((paths) => {
@@ -246,23 +251,23 @@ const linkedFoldersIn = (
 const UNIT = /^(?:\S+ )?([\w:.\\@-]+\.[a-z]+) /u;
 
 const UNIT_FILE = /^\/(?:etc|run|usr\/lib)\/systemd\/system\/([\w:.\\@-]{1,255})(\/[^/]{1,255})?$/u;
-const CHANGED_KEPT = 200;
+const MAX_CHANGED_UNITS = 200;
 
 const changedUnitsIn = (lines: readonly string[]): readonly string[] => {
   // A host without a real-time clock loads its units at a time in the past, so even systemd's own files seem newer.
   if (lines.includes('/usr/lib/systemd/system/basic.target')) return [];
   const units = lines.flatMap((line) => {
-    const [, name = '', inside] = UNIT_FILE.exec(line) ?? [];
-    if (inside === undefined) return name.endsWith('.service') ? [name] : [];
-    return name.endsWith('.service.d') && inside.endsWith('.conf') ? [name.slice(0, -'.d'.length)] : [];
+    const [, name = '', dropIn] = UNIT_FILE.exec(line) ?? [];
+    if (dropIn === undefined) return name.endsWith('.service') ? [name] : [];
+    return name.endsWith('.service.d') && dropIn.endsWith('.conf') ? [name.slice(0, -'.d'.length)] : [];
   });
-  return [...new Set(units)].slice(0, CHANGED_KEPT);
+  return [...new Set(units)].slice(0, MAX_CHANGED_UNITS);
 };
 
 /** `shutdown -k` only warns the users; its mode begins with `dry-`. */
 const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
   const atUs = numberIn(lines, /^\/run\/systemd\/shutdown\/scheduled:USEC=([1-9]\d{14,15})$/u);
-  const has = (mode: string): boolean => lines.includes(`${SHUTDOWN}:MODE=${mode}`);
+  const has = (mode: string): boolean => lines.includes(`${SHUTDOWN_FILE}:MODE=${mode}`);
   const isReboot = ['reboot', 'kexec', 'soft-reboot'].some(has);
   const isReal = isReboot || ['poweroff', 'halt'].some(has);
   return atUs !== undefined && isReal ? { isReboot, atMs: Math.floor(atUs / 1000) } : undefined;
@@ -270,11 +275,11 @@ const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
 
 /** iowait counts as idle. The columns after the eighth (guest time) are included in the first two; see proc(5). */
 const cpuTicksIn = (lines: readonly string[]): HostFacts['cpuTicks'] => {
-  const line = lines.find((one) => /^\/proc\/stat:cpu (?: \d{1,15}){8,10}$/u.test(one));
+  const line = lines.find((value) => /^\/proc\/stat:cpu (?: \d{1,15}){8,10}$/u.test(value));
   if (line === undefined) return undefined;
   const ticks = line.split(' ').slice(2, 10).map(Number);
-  const [, , , idle = 0, waiting = 0] = ticks;
-  return { total: ticks.reduce((sum, one) => sum + one), idle: idle + waiting };
+  const [, , , idle = 0, iowait = 0] = ticks;
+  return { total: ticks.reduce((sum, value) => sum + value), idle: idle + iowait };
 };
 
 /** busybox prints no fraction. */
@@ -282,67 +287,100 @@ const DATE = /^(\d{9,11})(?:\.(\d{3})\d{6}|\.?(?:%?N)?)$/u;
 
 /**
  * Returns the minimum offset of the node's clock from ours in ms, positive if it is ahead; undefined without a date in
- * `lines`. The clock was read at an unknown time within `ours`, so a slow link never looks like a wrong clock.
+ * `lines`. The clock was read at an unknown time within `requestTimes`, so a slow link never looks like a wrong clock.
  */
-export const clockIn = (lines: readonly string[], ours: readonly [asked: number, answered: number]) => {
-  const [, seconds, millis] = lines.map((line) => DATE.exec(line)).find((found) => found !== null) ?? [];
+export const clockIn = (
+  lines: readonly string[],
+  requestTimes: readonly [sentMs: number, receivedMs: number],
+) => {
+  const [, seconds, millis] = lines.map((line) => DATE.exec(line)).find((match) => match !== null) ?? [];
   if (seconds === undefined) return undefined;
   const fromMs = Number(seconds) * 1000 + Number(millis ?? 0);
   const toMs = millis === undefined ? fromMs + 999 : fromMs;
-  if (fromMs > Math.max(...ours)) return fromMs - Math.max(...ours);
-  return toMs < Math.min(...ours) ? toMs - Math.min(...ours) : 0;
+  if (fromMs > Math.max(...requestTimes)) return fromMs - Math.max(...requestTimes);
+  return toMs < Math.min(...requestTimes) ? toMs - Math.min(...requestTimes) : 0;
 };
 
 /** The disk commands of `hostCommand` that have timed out without any output. */
-export const lateDiskCommands = (stdout: string, asked: readonly DiskCommand[]): readonly DiskCommand[] => {
+export const lateDiskCommands = (
+  stdout: string,
+  commands: readonly DiskCommand[],
+): readonly DiskCommand[] => {
   const parts = splitAtMarkers(stdout, PARTS);
-  const first = parts.findIndex(({ name }) => name === 'time');
-  const secondsAt = (at: number): number => Number.parseInt(parts[at]?.lines[0] ?? '', 10);
-  return asked.filter((_, index) => {
-    const at = first + 2 * index;
-    return parts[at + 1]?.lines.length === 0 && secondsAt(at + 2) - secondsAt(at) >= HANG_S;
+  const firstTimeIndex = parts.findIndex(({ name }) => name === 'time');
+  const secondsAt = (partIndex: number): number => Number.parseInt(parts[partIndex]?.lines[0] ?? '', 10);
+  return commands.filter((_, index) => {
+    // Each command has two parts: the time of its start, and its output.
+    const partIndex = firstTimeIndex + 2 * index;
+    return (
+      parts[partIndex + 1]?.lines.length === 0 && secondsAt(partIndex + 2) - secondsAt(partIndex) >= HANG_S
+    );
   });
 };
 
-/** Parses the output of `hostCommand`, sent at `atMs` and answered at `answeredMs`. Missing values are undefined. */
-export const parseHost = (stdout: string, atMs: number, answeredMs: number): HostFacts => {
-  const parts = splitAtMarkers(stdout, PARTS);
-  /** The lines of all parts of this name; undefined if there is none. */
-  const part = (name: string): readonly string[] | undefined => {
-    const found = parts.filter((one) => (one.name || 'begin') === name);
-    return found.length === 0 ? undefined : found.flatMap(({ lines }) => lines);
-  };
-  const head = part('begin') ?? [];
-  const kib = (name: string): number | undefined =>
-    numberIn(head, new RegExp(`^/proc/meminfo:${name}: +(\\d+) kB$`, 'u'));
-  const pressureOf = (of: string): number | undefined =>
-    numberIn(head, new RegExp(`^/proc/pressure/${of}:some avg10=(\\d+(?:\\.\\d+)?)`, 'u'));
-  const [total, available] = [kib('MemTotal'), kib('MemAvailable')];
-  const [swap, freeSwap] = [kib('SwapTotal'), kib('SwapFree')];
-  const pressure = { cpu: pressureOf('cpu'), memory: pressureOf('memory'), io: pressureOf('io') };
-  const mounted = mountsIn(part('mounts') ?? []);
-  const fileSystems = fileSystemsIn(part('disks') ?? [], part('inodes') ?? [], mounted);
-  const known = new Set(fileSystems.flatMap((fileSystem) => fileSystem.mounts));
-  const remote = mounted.flatMap(({ isRemote, target }) => (isRemote && !known.has(target) ? [target] : []));
-  const places = { fileSystems, remoteMounts: remote };
-  const linked = linkedFoldersIn(part('folders') ?? [], part('devices') ?? [], mounted, places);
-  const failed = part('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
-  const changedUnits = changedUnitsIn(part('files') ?? []);
-  // Of several mounts at one place, the last one counts.
-  const unitsMount = part('files')?.findLast((line) => /^r[ow]\b/u.test(line));
+const memoryIn = (lines: readonly string[]): Pick<HostFacts, 'memoryKib' | 'swapKib'> => {
+  const kibOf = (name: string): number | undefined =>
+    numberIn(lines, new RegExp(`^/proc/meminfo:${name}: +(\\d+) kB$`, 'u'));
+  const total = kibOf('MemTotal');
+  const available = kibOf('MemAvailable');
+  const swap = kibOf('SwapTotal');
+  const freeSwap = kibOf('SwapFree');
   return {
-    atMs,
-    fileSystems,
-    ...(remote.length > 0 && { remoteMounts: remote }),
-    ...(linked.length > 0 && { linkedFolders: linked }),
     ...(total !== undefined && available !== undefined && { memoryKib: { total, available } }),
     ...(swap !== undefined && freeSwap !== undefined && { swapKib: { total: swap, free: freeSwap } }),
+  };
+};
+
+const pressureIn = (lines: readonly string[]): HostFacts['pressure'] => {
+  const pressureOf = (resource: string): number | undefined =>
+    numberIn(lines, new RegExp(`^/proc/pressure/${resource}:some avg10=(\\d+(?:\\.\\d+)?)`, 'u'));
+  const pressure = { cpu: pressureOf('cpu'), memory: pressureOf('memory'), io: pressureOf('io') };
+  return Object.values(pressure).some((share) => share !== undefined) ? pressure : undefined;
+};
+
+const disksIn = (
+  linesOfPart: (name: string) => readonly string[] | undefined,
+): Pick<HostFacts, 'fileSystems' | 'remoteMounts' | 'linkedFolders'> => {
+  const mounts = mountsIn(linesOfPart('mounts') ?? []);
+  const fileSystems = fileSystemsIn(linesOfPart('disks') ?? [], linesOfPart('inodes') ?? [], mounts);
+  const measuredMounts = new Set(fileSystems.flatMap((fileSystem) => fileSystem.mounts));
+  const remoteMounts = mounts.flatMap(({ isRemote, target }) =>
+    isRemote && !measuredMounts.has(target) ? [target] : [],
+  );
+  const linkedFolders = linkedFoldersIn(linesOfPart('folders') ?? [], linesOfPart('devices') ?? [], mounts, {
+    fileSystems,
+    remoteMounts,
+  });
+  return {
+    fileSystems,
+    ...(remoteMounts.length > 0 && { remoteMounts }),
+    ...(linkedFolders.length > 0 && { linkedFolders }),
+  };
+};
+
+/** Parses the output of `hostCommand`, sent at `atMs` and answered at `receivedMs`. Missing values are undefined. */
+export const parseHost = (stdout: string, atMs: number, receivedMs: number): HostFacts => {
+  const parts = splitAtMarkers(stdout, PARTS);
+  /** The lines of all parts of this name; undefined if there is none. */
+  const linesOfPart = (name: string): readonly string[] | undefined => {
+    const sections = parts.filter((section) => (section.name || 'begin') === name);
+    return sections.length === 0 ? undefined : sections.flatMap(({ lines }) => lines);
+  };
+  const head = linesOfPart('begin') ?? [];
+  const failedUnits = linesOfPart('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
+  const changedUnits = changedUnitsIn(linesOfPart('files') ?? []);
+  // Of several mounts at one place, the last one counts.
+  const unitsMount = linesOfPart('files')?.findLast((line) => /^r[ow]\b/u.test(line));
+  return {
+    atMs,
+    ...disksIn(linesOfPart),
+    ...memoryIn(head),
     load: numberIn(head, /^\/proc\/loadavg:(\d+\.\d+) /u),
     cpuTicks: cpuTicksIn(head),
-    pressure: Object.values(pressure).some((share) => share !== undefined) ? pressure : undefined,
+    pressure: pressureIn(head),
     oomKills: numberIn(head, /^\/proc\/vmstat:oom_kill (\d+)$/u),
-    clockMs: clockIn(head, [atMs, answeredMs]),
-    failedUnits: failed?.slice(0, FAILED_UNITS_KEPT),
+    clockMs: clockIn(head, [atMs, receivedMs]),
+    failedUnits: failedUnits?.slice(0, FAILED_UNITS_KEPT),
     ...(changedUnits.length > 0 && { changedUnits }),
     ...(unitsMount?.startsWith('ro') && { areUnitsReadOnly: true }),
     shutdown: shutdownIn(head),

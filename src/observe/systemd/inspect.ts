@@ -23,19 +23,19 @@ export type InspectOptions = { readonly signal?: AbortSignal; readonly mainPid?:
 
 /** `units` are the real names, as in the journal, not aliases. Never rejects. */
 export const inspectUnits = async (
-  link: Link,
+  connection: Link,
   units: readonly UnitName[],
   { mainPid, signal, sudo }: InspectOptions & { readonly sudo: boolean },
 ): Promise<Inspection> => {
-  const shell = shellOn(link, { signal });
-  const list = () => listSockets(link, { timeoutMs: 8000, signal });
-  const sockets = await list();
+  const shell = shellOn(connection, { signal });
+  const readSockets = () => listSockets(connection, { timeoutMs: 8000, signal });
+  const sockets = await readSockets();
   const records = await queryJournal(shell, { ...LOG_QUERY, units, sudo });
   // A resolver opens a short-lived UDP socket for each query, so a UDP port counts only if it is listed twice.
-  const secondPorts = new Set((await list())?.map(({ port }) => port));
-  const ps = ['ps', '-ww', '-o', 'pid,args', '-p', `${mainPid}`, '--ppid', `${mainPid}`];
-  const ran = mainPid ? await shell.run(ps) : undefined;
-  const rows = ran?.ok && !ran.truncated ? [...ran.stdout.matchAll(/^ {0,9}(\d{1,9}) (.+)/gmu)] : [];
+  const secondPorts = new Set((await readSockets())?.map(({ port }) => port));
+  const psCommand = ['ps', '-ww', '-o', 'pid,args', '-p', `${mainPid}`, '--ppid', `${mainPid}`];
+  const result = mainPid ? await shell.run(psCommand) : undefined;
+  const rows = result?.ok && !result.truncated ? [...result.stdout.matchAll(/^ {0,9}(\d{1,9}) (.+)/gmu)] : [];
   return {
     processes: new Map(rows.map(([, pid, args = '']) => [Number(pid), args])),
     sockets: sockets?.filter(({ protocol, port }) => protocol === 'tcp' || secondPorts.has(port)),

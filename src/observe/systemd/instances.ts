@@ -27,45 +27,45 @@ export const instancesCommand = (patterns: Names): Command => [
 
 /** The names in the output of `instancesCommand`, without units that are only mentioned by other units. */
 export const parseInstances = (lines: Lines, patterns: Names): Names => {
-  const found = lines.flatMap((line) => {
+  const names = lines.flatMap((line) => {
     const [name = '', load, active = 'inactive'] = line.trim().split(/\s+/u);
     // An instance keeps running after its template has been deleted.
     const exists = !isMissing({ load }) || !isInactive({ active });
     return exists && matchesAny(patterns, name) ? name : [];
   });
-  return [...new Set(found)].toSorted(byUnitName).slice(0, MAX_INSTANCES);
+  return [...new Set(names)].toSorted(byUnitName).slice(0, MAX_INSTANCES);
 };
 
 /**
  * Removes instances that no longer exist, and marks as `unloaded` those that are stopped and not enabled. `systemctl
- * show` calls these loaded, because it loads what it is asked for, but they are not among the `listed` units.
+ * show` calls these loaded, because it loads what it is asked for, but they are not among the `loadedNames` units.
  */
-export const withUnloaded = (units: readonly UnitFacts[], patterns: Names, listed: Names) =>
+export const withUnloaded = (units: readonly UnitFacts[], patterns: Names, loadedNames: Names) =>
   units.flatMap((unit): UnitFacts | [] => {
-    if (listed.includes(unit.unit) || !matchesAny(patterns, unit.unit)) return unit;
+    if (loadedNames.includes(unit.unit) || !matchesAny(patterns, unit.unit)) return unit;
     if (isMissing(unit)) return [];
     return !isEnabled(unit) && isIdle(unit) ? { ...unit, load: 'unloaded' } : unit;
   });
 
 /** Reads placeholder facts for each pattern that none of `units` matches, to show whether its template exists. */
 export const readPlaceholders = async (shell: NodeShell, units: readonly UnitFacts[], patterns: Names) => {
-  const unmatched = patterns.filter((pattern) => !units.some(({ unit }) => fits(pattern, unit)));
+  const unmatchedPatterns = patterns.filter((pattern) => !units.some(({ unit }) => fits(pattern, unit)));
   // For an instance that nobody has started, systemd reports the state of the template.
   const exampleOf = (pattern: UnitName): UnitName => pattern.replace('*', 'plasmatop');
-  const { found, failure } = await showUnits(shell, STATE_PROPERTIES, unmatched.map(exampleOf));
-  const placeholders = unmatched.map((unit): UnitFacts => {
+  const { found, failure } = await showUnits(shell, STATE_PROPERTIES, unmatchedPatterns.map(exampleOf));
+  const placeholders = unmatchedPatterns.map((unit): UnitFacts => {
     const { load = 'not-found', unitFile } = found.get(exampleOf(unit)) ?? {};
-    const idle = { active: 'inactive', sub: 'dead', result: '' };
-    return { unit, load: isLoaded({ load }) ? 'unloaded' : load, ...idle, unitFile };
+    const idleState = { active: 'inactive', sub: 'dead', result: '' };
+    return { unit, load: isLoaded({ load }) ? 'unloaded' : load, ...idleState, unitFile };
   });
   return { units: placeholders, failure };
 };
 
-/** The names of the units that were found by the patterns among `watched`, for the next snapshot. */
-export const instancesIn = (units: readonly UnitFacts[], watched: Names): Names => {
-  const patterns = watched.filter(isPattern);
-  const found = units.filter(({ unit }) => !isPattern(unit) && matchesAny(patterns, unit));
+/** The names of the units that were found by the patterns among `watchedUnits`, for the next snapshot. */
+export const instancesIn = (units: readonly UnitFacts[], watchedUnits: Names): Names => {
+  const patterns = watchedUnits.filter(isPattern);
+  const instances = units.filter(({ unit }) => !isPattern(unit) && matchesAny(patterns, unit));
   // Each job or connection may have an instance with a new name, so idle instances are forgotten first.
-  if (found.length > MAX_INSTANCES) found.sort((a, b) => Number(isIdle(a)) - Number(isIdle(b)));
-  return found.slice(0, MAX_INSTANCES).map(({ unit }) => unit);
+  if (instances.length > MAX_INSTANCES) instances.sort((a, b) => Number(isIdle(a)) - Number(isIdle(b)));
+  return instances.slice(0, MAX_INSTANCES).map(({ unit }) => unit);
 };

@@ -12,15 +12,15 @@ const UNPARSED_CHARS = 512 * 1024;
 
 export type SeenLines = ReturnType<typeof createSeenLines>;
 
-/** Remembers the cursors of the newest `kept` lines, because a reopened journalctl begins by repeating old lines. */
-export const createSeenLines = (kept = 256) => {
+/** Remembers the cursors of the newest `capacity` lines, because a reopened journalctl begins by repeating old lines. */
+export const createSeenLines = (capacity = 256) => {
   const cursors = new Set<string>();
   return {
     /** Whether the line with this cursor was seen before. The cursor is remembered. */
     isRepeated: (cursor: string): boolean => {
       const isKnown = cursors.delete(cursor);
       if (cursor !== '') cursors.add(cursor);
-      if (cursors.size > kept) cursors.delete(cursors.values().next().value ?? '');
+      if (cursors.size > capacity) cursors.delete(cursors.values().next().value ?? '');
       return isKnown;
     },
   };
@@ -35,14 +35,14 @@ type IntakeOptions = {
 };
 
 /** A line is parsed as late as possible, because most lines of a flood are dropped before that. */
-type Waiting = { readonly order: number; content: string | JournalEntry | undefined };
+type PendingLine = { readonly order: number; content: string | JournalEntry | undefined };
 
 export type JournalIntake = ReturnType<typeof createJournalIntake>;
 
 /** Creates an intake for the lines of these units, which can serve one run of journalctl after another. */
 export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
   const { linesPerUnit, textChars, seen = createSeenLines() } = options;
-  const waiting = new Map<UnitName, Waiting[]>();
+  const pendingByUnit = new Map<UnitName, PendingLine[]>();
   let decoder = new TextDecoder();
   let unfinishedLine = '';
   let isInOverlongLine = false;
@@ -57,8 +57,8 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
   /** Parses the waiting lines, and returns their entries in the journal's order. */
   const parseAll = (): readonly JournalEntry[] => {
     unparsedChars = 0;
-    const all = [...waiting.values()].flat().sort((a, b) => a.order - b.order);
-    return all.flatMap((line) => {
+    const lines = [...pendingByUnit.values()].flat().sort((a, b) => a.order - b.order);
+    return lines.flatMap((line) => {
       const { content } = line;
       if (typeof content !== 'string') return content ?? [];
       const parsed = tryRead(() => parseJournalLine(content, units, textChars));
@@ -72,8 +72,8 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
     backlogLeft -= 1;
     const unit = unitAtGlance(text, units);
     if (unit === undefined) return;
-    const lines = waiting.get(unit) ?? [];
-    waiting.set(unit, lines);
+    const lines = pendingByUnit.get(unit) ?? [];
+    pendingByUnit.set(unit, lines);
     order += 1;
     lines.push({ order, content: text });
     unparsedChars += text.length;
@@ -96,25 +96,32 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
         else takeLine(line, limit);
         isInOverlongLine = false;
       }
-      if (unfinishedLine.length > LINE_CHARS) [unfinishedLine, isInOverlongLine] = ['', true];
+      if (unfinishedLine.length > LINE_CHARS) {
+        unfinishedLine = '';
+        isInOverlongLine = true;
+      }
     },
     /**
      * Returns the new entries since the last drain, in the journal's order. `dropped` counts the lines that exceeded the
      * limits. `gap` means that journalctl was reopened, and that lines may be missing before these.
      */
     drain: () => {
-      const all = parseAll();
-      const entries = all.filter(({ cursor }) => !seen.isRepeated(cursor));
-      const batch = { entries, dropped, gap: mayHaveGap && entries.length === all.length };
-      if (all.length + dropped > 0) [hadEntries, mayHaveGap] = [true, false];
-      waiting.clear();
+      const allEntries = parseAll();
+      const entries = allEntries.filter(({ cursor }) => !seen.isRepeated(cursor));
+      const batch = { entries, dropped, gap: mayHaveGap && entries.length === allEntries.length };
+      if (allEntries.length + dropped > 0) {
+        hadEntries = true;
+        mayHaveGap = false;
+      }
+      pendingByUnit.clear();
       dropped = 0;
       return batch;
     },
     /** Must be called when the next bytes come from a new journalctl, which begins with up to `backlog` old lines. */
     restart: (backlog: number): void => {
       decoder = new TextDecoder();
-      [unfinishedLine, isInOverlongLine] = ['', false];
+      unfinishedLine = '';
+      isInOverlongLine = false;
       backlogLeft = backlog;
       mayHaveGap = hadEntries;
     },

@@ -39,7 +39,7 @@ export type JournalEntry = LogEntry & {
 
 /** The maximum length of a line's text in the log view. */
 export const VIEW_CHARS = 2000;
-const WORD_CHARS = 64;
+const ID_CHARS = 64;
 const CURSOR_CHARS = 256;
 /** Colour codes are removed, because a placeholder would split the words that the operator searches for. */
 const COLOUR = /\x1b\[[0-9;]*[mK]/gu;
@@ -63,15 +63,13 @@ const textOf = (value: unknown): string | undefined => {
   const parts: readonly unknown[] = value;
   if (parts.length > 0 && parts.every(isByte)) return new TextDecoder().decode(Uint8Array.from(parts));
   // journalctl nests arrays only this deep.
-  const several = parts.map((part) =>
-    Array.isArray(part) && !part.every(isByte) ? undefined : textOf(part),
-  );
-  return several.some((part) => part === undefined) ? undefined : several.join(' ');
+  const texts = parts.map((part) => (Array.isArray(part) && !part.every(isByte) ? undefined : textOf(part)));
+  return texts.some((part) => part === undefined) ? undefined : texts.join(' ');
 };
 
 /** A short field that must be a single string. */
-const word = (value: unknown): string | undefined =>
-  typeof value === 'string' && value !== '' && value.length <= WORD_CHARS * 4 ? value : undefined;
+const shortString = (value: unknown): string | undefined =>
+  typeof value === 'string' && value !== '' && value.length <= ID_CHARS * 4 ? value : undefined;
 
 const isFromSystemd = (fields: Fields): boolean =>
   fields._PID === '1' || fields._SYSTEMD_UNIT === 'init.scope';
@@ -87,24 +85,39 @@ const ownerOf = (fields: Fields, units: UnitSet) => {
   // journalctl returns the user units of the ssh account only.
   const isFromUserManager = fields._SYSTEMD_USER_UNIT === 'init.scope';
   // Only a search accepts lines without a unit. A self-chosen name gets parentheses, so it cannot pass for the kernel.
-  const writer = fields._TRANSPORT === 'kernel' ? 'kernel' : `(${word(fields.SYSLOG_IDENTIFIER) ?? '?'})`;
-  const candidates: readonly (readonly [unit: unknown, from: LogLine['from'], invocation?: unknown])[] = [
-    [isFromSystemd(fields) && fields.UNIT, 'systemd', fields.INVOCATION_ID],
+  const writer =
+    fields._TRANSPORT === 'kernel' ? 'kernel' : `(${shortString(fields.SYSLOG_IDENTIFIER) ?? '?'})`;
+  const candidates: readonly { unit: unknown; from: LogLine['from']; invocation?: unknown }[] = [
+    { unit: isFromSystemd(fields) && fields.UNIT, from: 'systemd', invocation: fields.INVOCATION_ID },
     isFromUserManager
-      ? [asUserUnit(fields.USER_UNIT), 'systemd', fields.USER_INVOCATION_ID]
-      : [asUserUnit(fields._SYSTEMD_USER_UNIT), 'unit', fields._SYSTEMD_INVOCATION_ID],
-    [fields._SYSTEMD_UNIT, 'unit', fields._SYSTEMD_INVOCATION_ID],
-    [isFromRoot && fields.OBJECT_SYSTEMD_UNIT, 'systemd'],
-    [isFromRoot && fields.COREDUMP_UNIT, 'systemd'],
-    [writer, 'unit'],
+      ? { unit: asUserUnit(fields.USER_UNIT), from: 'systemd', invocation: fields.USER_INVOCATION_ID }
+      : {
+          unit: asUserUnit(fields._SYSTEMD_USER_UNIT),
+          from: 'unit',
+          invocation: fields._SYSTEMD_INVOCATION_ID,
+        },
+    { unit: fields._SYSTEMD_UNIT, from: 'unit', invocation: fields._SYSTEMD_INVOCATION_ID },
+    { unit: isFromRoot && fields.OBJECT_SYSTEMD_UNIT, from: 'systemd' },
+    { unit: isFromRoot && fields.COREDUMP_UNIT, from: 'systemd' },
+    { unit: writer, from: 'unit' },
   ];
-  for (const [unit, from, invocation] of candidates)
-    if (typeof unit === 'string' && units.has(unit)) return { unit, from, invocation: word(invocation) };
+  for (const { unit, from, invocation } of candidates)
+    if (typeof unit === 'string' && units.has(unit))
+      return { unit, from, invocation: shortString(invocation) };
   return undefined;
 };
 
 /** A query string, or the client's address with which HAProxy begins a line. */
 const MAY_NAME_CLIENT = /\?[\w.%-]{1,40}=|^[\da-f.:]{7,45}:\d{1,5} \[/u;
+
+const MAX_JOB_ID = 0xffff_ffff;
+
+const endedJobOf = (fields: Fields): JournalEntry['job'] => {
+  const id = numberOf(fields.JOB_ID, MAX_JOB_ID);
+  const result = shortString(fields.JOB_RESULT);
+  if (!isFromSystemd(fields) || id === undefined || result === undefined) return undefined;
+  return { id, result: sanitiseLine(result, ID_CHARS) };
+};
 
 /** Undefined if the record belongs to none of these units, or has no text. The text is cut to `textChars`. */
 export const entryOf = (
@@ -113,31 +126,28 @@ export const entryOf = (
   textChars = TEXT_CHARS,
 ): JournalEntry | undefined => {
   const { fields, atMs, ...time } = record;
+  const isForLogView = textChars === VIEW_CHARS;
   const owner = ownerOf(fields, units);
-  const whole = (owner && textOf(fields.MESSAGE)?.replace(COLOUR, '')) ?? '';
+  const fullText = (owner && textOf(fields.MESSAGE)?.replace(COLOUR, '')) ?? '';
   // An entry may hold a whole stack trace, whose exception the cut would remove.
-  const text = sanitiseMessage((textChars !== VIEW_CHARS && exceptionIn(whole)) || whole, textChars);
+  const text = sanitiseMessage((!isForLogView && exceptionIn(fullText)) || fullText, textChars);
   if (!owner || !text) return undefined;
   const { unit, from } = owner;
-  const invocation = owner.invocation && sanitiseLine(owner.invocation, WORD_CHARS);
-  const [cursor, id, result] = [
-    fields.__CURSOR,
-    numberOf(fields.JOB_ID, 0xffff_ffff),
-    word(fields.JOB_RESULT),
-  ];
-  const isJobEnd = from === 'systemd' && isFromSystemd(fields) && id !== undefined && result !== undefined;
+  const invocation = owner.invocation && sanitiseLine(owner.invocation, ID_CHARS);
+  const cursor = fields.__CURSOR;
+  const job = from === 'systemd' ? endedJobOf(fields) : undefined;
   // podman and Docker give every line on stderr the priority of an error.
   const priority = (fields.CONTAINER_NAME ? levelOf(text) : numberOf(fields.PRIORITY, 7)) ?? INFO;
-  const clock = from === 'systemd' &&
+  const monotonicTime = from === 'systemd' &&
     time.monotonicUs && { monotonicMs: Math.floor(time.monotonicUs / 1000) };
-  const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }), ...clock };
+  const line = { unit, atMs, priority, text, from, ...(invocation && { invocation }), ...monotonicTime };
   // Client details are removed from all lines that may be recorded. The lines of the log view never are.
-  const hidesClient = textChars !== VIEW_CHARS && (isAboutRequest(text) || MAY_NAME_CLIENT.test(text));
+  const hidesClient = !isForLogView && (isAboutRequest(text) || MAY_NAME_CLIENT.test(text));
   return {
     ...time,
     line: hidesClient ? recordable(line) : line,
     cursor: typeof cursor === 'string' && cursor.length <= CURSOR_CHARS ? cursor : '',
-    ...(isJobEnd && { job: { id, result: sanitiseLine(result, WORD_CHARS) } }),
+    ...(job && { job }),
   };
 };
 
@@ -155,16 +165,16 @@ export const parseJournalLine = (line: string, units: UnitSet, textChars?: numbe
  * JSON string are escaped, so a message cannot imitate a field.
  */
 export const unitAtGlance = (text: string, units: UnitSet): UnitName | undefined => {
-  let found: UnitName | undefined;
-  for (const [, field, ofUser, name = ''] of text.matchAll(UNIT_FIELD)) {
+  let firstMatch: UnitName | undefined;
+  for (const [, prefix, userPrefix, name = ''] of text.matchAll(UNIT_FIELD)) {
     // JSON escapes the backslash: `foo\x2dbar.service` appears with two.
-    const plain = name.replaceAll('\\\\', '\\');
-    const unit = ofUser === undefined ? plain : userUnit(plain);
+    const unescapedName = name.replaceAll('\\\\', '\\');
+    const unit = userPrefix === undefined ? unescapedName : userUnit(unescapedName);
     if (!units.has(unit)) continue;
     // Only this field cannot be forged. It has precedence so that a flood from one unit cannot displace lines of
     // another.
-    if (field === '_SYSTEMD_') return unit;
-    found ??= unit;
+    if (prefix === '_SYSTEMD_') return unit;
+    firstMatch ??= unit;
   }
-  return found;
+  return firstMatch;
 };

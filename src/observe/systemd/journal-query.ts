@@ -38,10 +38,11 @@ export type JournalAnswer = {
 };
 
 /** Explains a run of journalctl; undefined if it has succeeded. */
-export const troubleOfRun = (ran: RunResult): FeedTrouble | undefined => {
-  const end = ran.ok ? ({ kind: 'exited', ...ran } as const) : ({ kind: 'failed', ...ran } as const);
+export const troubleOfRun = (result: RunResult): FeedTrouble | undefined => {
+  const end = result.ok ? ({ kind: 'exited', ...result } as const) : ({ kind: 'failed', ...result } as const);
   return (
-    refusalAtEnd(end) ?? (ran.ok && ran.exitCode === 0 ? undefined : troubleOf(end, 'journalctl', MISSING))
+    refusalAtEnd(end) ??
+    (result.ok && result.exitCode === 0 ? undefined : troubleOf(end, 'journalctl', MISSING))
   );
 };
 
@@ -55,14 +56,17 @@ export const runJournalctl = async (
   options: ShellOptions & { readonly sudo: boolean; readonly explain?: typeof troubleOfRun },
 ): Promise<JournalAnswer> => {
   const { sudo, explain = troubleOfRun, ...limits } = options;
-  const ran = await shell.run(command, limits);
-  const trouble = explain(ran) ?? (await silentRefusal(shell, command));
-  const records = parseRecords((ran.ok ? ran.stdout : ran.printed) ?? '');
-  const fallback = trouble && fallbackOf(command, trouble, sudo);
-  if (fallback === undefined) return { records, trouble, ran, usedSudo: command.includes('sudo') };
-  const next = await runJournalctl(shell, fallback, options);
+  const result = await shell.run(command, limits);
+  const problem = explain(result) ?? (await silentRefusal(shell, command));
+  const records = parseRecords((result.ok ? result.stdout : result.printed) ?? '');
+  const fallback = problem && fallbackOf(command, problem, sudo);
+  if (fallback === undefined)
+    return { records, trouble: problem, ran: result, usedSudo: command.includes('sudo') };
+  const fallbackResult = await runJournalctl(shell, fallback, options);
   // If sudo is refused, the lines that the account may read are better than none.
-  return next.trouble && next.records.length === 0 ? { ...next, records } : next;
+  return fallbackResult.trouble && fallbackResult.records.length === 0
+    ? { ...fallbackResult, records }
+    : fallbackResult;
 };
 
 export type JournalQuery = Omit<JournalSelection, 'follow' | 'since' | 'isNewestFirst'> & {
@@ -70,8 +74,8 @@ export type JournalQuery = Omit<JournalSelection, 'follow' | 'since' | 'isNewest
   readonly withinMs?: number;
   /** `sudo -n` may be tried where the account may not read the journal. */
   readonly sudo?: boolean;
-  /** Called if the journal could not be read. `hasAnswered` is false if ssh has failed. */
-  readonly onTrouble?: (trouble: FeedTrouble, hasAnswered: boolean) => void;
+  /** Called if the journal could not be read. `hasResponded` is false if ssh has failed. */
+  readonly onTrouble?: (problem: FeedTrouble, hasResponded: boolean) => void;
 };
 
 /** The command for a query. journalctl prints the newest entry first, so that a truncated output loses the oldest. */
@@ -110,19 +114,22 @@ export const newestOfEach = async (
   const entries = records && entriesOf(records, new Set(units)).toReversed();
   if (!records || !entries || records.length < lines || repeats === 0) return entries;
   const byUnit = Map.groupBy(entries, ({ line }) => line.unit);
-  const displaced = units.filter((unit) => (byUnit.get(unit)?.length ?? 0) < entries.length / units.length);
-  const more = displaced.length > 0 && (await newestOfEach(query, displaced, lines, repeats - 1));
-  if (!more) return entries;
-  const kept = entries.filter(({ line }) => !displaced.includes(line.unit));
-  return [...more, ...kept].toSorted((one, other) => one.atUs - other.atUs);
+  const displacedUnits = units.filter(
+    (unit) => (byUnit.get(unit)?.length ?? 0) < entries.length / units.length,
+  );
+  const extraEntries =
+    displacedUnits.length > 0 && (await newestOfEach(query, displacedUnits, lines, repeats - 1));
+  if (!extraEntries) return entries;
+  const keptEntries = entries.filter(({ line }) => !displacedUnits.includes(line.unit));
+  return [...extraEntries, ...keptEntries].toSorted((a, b) => a.atUs - b.atUs);
 };
 
 /** Reads entries for the operator, oldest first. `trouble` says why some are missing. Never rejects. */
-export const readJournal = async (shell: NodeShell, ask: JournalAsk, sudo: boolean) => {
-  const command = journalctl({ ...ask, isNewestFirst: true });
+export const readJournal = async (shell: NodeShell, request: JournalAsk, sudo: boolean) => {
+  const command = journalctl({ ...request, isNewestFirst: true });
   const { records, trouble, ran } = await runJournalctl(shell, command, { ...VIEW_LIMITS, sudo });
   if (trouble !== undefined)
     return { entries: [], trouble: { detail: sanitiseLine(trouble.detail, 200), remedy: trouble.remedy } };
-  const entries = entriesOf(records.slice(0, ask.lines), unitSet(ask.units), VIEW_CHARS).toReversed();
+  const entries = entriesOf(records.slice(0, request.lines), unitSet(request.units), VIEW_CHARS).toReversed();
   return { entries, trouble: ran.ok && ran.truncated ? TOO_LONG : undefined };
 };

@@ -11,13 +11,13 @@ import { entriesOf, JOURNAL_FIELDS, VIEW_CHARS } from './journal-line.ts';
 import { queryCommand, runJournalctl, troubleOfRun } from './journal-query.ts';
 import { shellOn } from './shell.ts';
 
-const AT_ONCE = 8;
-const SECONDS = 20;
+const MAX_CONCURRENT_NODES = 8;
+const TIME_LIMIT_S = 20;
 /** The node ends a slow search itself, so this timeout is only for a node that fails to do that. */
-export const SEARCH_LIMITS = { timeoutMs: (SECONDS + 10) * 1000, maxBytes: 8 * 1024 ** 2 };
+export const SEARCH_LIMITS = { timeoutMs: (TIME_LIMIT_S + 10) * 1000, maxBytes: 8 * 1024 ** 2 };
 const NAME_CHARS = 256;
 /** The exit codes of `timeout` when the time is over: GNU's, and that of busybox. */
-const TIME_OVER = [124, 143];
+const TIMEOUT_EXIT_CODES = [124, 143];
 const NO_PCRE = /without pattern matching|PCRE2 support is not|unrecognized option .--(?:grep|case)/iu;
 
 export type JournalSearch = Pick<JournalAsk, 'lines' | 'boot' | 'priority'> & {
@@ -37,7 +37,7 @@ export const literalPattern = (text: string): string =>
 
 const COLOURS = String.raw`(?:\x1b\[[0-9;]*[mK])*+`;
 /** The parts of a pattern: a separator between words, a letter beyond ASCII, or syntax that must stay as it is. */
-const PARTS =
+const PATTERN_PARTS =
   /([ :=,/"'^$-]|\\[\Ws]|\\x(?:2.|3[a-f]|5[b-e]|7[b-e]))|(\P{ASCII})|\\Q.{0,999}?\\E|\\.|\[(?:\[:\w+:\]|\\.|[^\]\\]){1,999}\]|\{[^{}]*\}|\(\?[^:()]*:?/gu;
 
 /**
@@ -46,9 +46,9 @@ const PARTS =
  * would end at the first line that is not UTF-8. A plain word of ASCII stays as it is.
  */
 export const tolerantPattern = (pattern: string): string =>
-  pattern.replace(PARTS, (part, between?: string, letter?: string) => {
+  pattern.replace(PATTERN_PARTS, (part, separator?: string, letter?: string) => {
     if (part === '^') return `^${COLOURS}`;
-    if (letter === undefined) return between === undefined ? part : `(?:${COLOURS}${part}${COLOURS})`;
+    if (letter === undefined) return separator === undefined ? part : `(?:${COLOURS}${part}${COLOURS})`;
     const upper = letter.toUpperCase();
     // At the end of a word, Σ has a different lower-case form.
     const forms = new Set([letter, upper, upper.toLowerCase(), `a${upper}`.toLowerCase().slice(1)]);
@@ -61,7 +61,7 @@ export const searchCommand = (
   units: LogPart['units'],
 ): readonly string[] => [
   // sudo passes TERM on, but not KILL.
-  ...['timeout', '-s', 'TERM', String(SECONDS)],
+  ...['timeout', '-s', 'TERM', String(TIME_LIMIT_S)],
   // One extra line shows whether matches were left out. Without --reverse, older versions search only the last --lines.
   ...queryCommand({
     withinMs,
@@ -78,7 +78,7 @@ export const searchCommand = (
 ];
 
 export const TOO_SLOW = {
-  detail: `its search was ended after ${SECONDS} s, so lines may be missing`,
+  detail: `its search was ended after ${TIME_LIMIT_S} s, so lines may be missing`,
   remedy: 'name a service or a shorter time with plasmatop logs --grep',
 };
 const CANNOT_SEARCH = {
@@ -92,17 +92,17 @@ const FILTERED = {
 const FILES_FAILED = { detail: 'its log files were not searched in full', remedy: 'name a service' };
 
 /** Explains a run of `searchCommand`; undefined if it has searched everything. */
-export const explainSearch: typeof troubleOfRun = (ran) => {
-  if (!ran.ok) return troubleOfRun(ran);
+export const explainSearch: typeof troubleOfRun = (result) => {
+  if (!result.ok) return troubleOfRun(result);
   // sudo may complain about the host name and still work.
-  const stderr = ran.stderr.replace(/^sudo: unable to resolve host.*$/gmu, '').trim();
-  if (TIME_OVER.includes(ran.exitCode)) return { kind: 'ended', ...TOO_SLOW };
+  const stderr = result.stderr.replace(/^sudo: unable to resolve host.*$/gmu, '').trim();
+  if (TIMEOUT_EXIT_CODES.includes(result.exitCode)) return { kind: 'ended', ...TOO_SLOW };
   if (NO_PCRE.test(stderr)) return { kind: 'refused', ...CANNOT_SEARCH };
-  if (ran.exitCode === EXIT_REFUSED) return { kind: 'refused', ...FILTERED };
+  if (result.exitCode === EXIT_REFUSED) return { kind: 'refused', ...FILTERED };
   // Like grep, journalctl exits with 1 when nothing matches.
-  const trouble = ran.exitCode === 1 && stderr === '' ? undefined : troubleOfRun({ ...ran, stderr });
+  const problem = result.exitCode === 1 && stderr === '' ? undefined : troubleOfRun({ ...result, stderr });
   // A search is not repeated, so the remedy of a feed does not apply.
-  return trouble?.kind === 'ended' ? { ...trouble, remedy: '' } : trouble;
+  return problem?.kind === 'ended' ? { ...problem, remedy: '' } : problem;
 };
 
 type SearchOptions = {
@@ -116,47 +116,56 @@ type SearchOptions = {
   readonly found: (batch: LogBatch, source: LogSource) => void;
 };
 
+const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | undefined) => {
+  if (result?.hasFailed) return FILES_FAILED;
+  if (!result?.unreadable) return undefined;
+  return { detail: `no permission to read ${result.unreadable}`, remedy: 'let the ssh account read it' };
+};
+
 const searchNode = async (
   { node, units }: LogPart,
   search: JournalSearch,
-  { link: linkTo, owners, sudo, signal, found }: SearchOptions,
+  { link: connectionTo, owners, sudo, signal, found }: SearchOptions,
 ): Promise<void> => {
-  const link = linkTo(node);
+  const connection = connectionTo(node);
   if (signal.aborted) return;
-  if (link === undefined)
+  if (connection === undefined)
     return found({ node, entries: [], shed: 0 }, { state: 'failed', detail: 'no ssh', remedy: '' });
   const searchFor = (pattern: string) =>
-    runJournalctl(shellOn(link, { signal }), searchCommand({ ...search, pattern }, units), {
+    runJournalctl(shellOn(connection, { signal }), searchCommand({ ...search, pattern }, units), {
       ...SEARCH_LIMITS,
       sudo,
       explain: explainSearch,
     });
-  const tolerant = await searchFor(tolerantPattern(search.pattern));
+  const tolerantResult = await searchFor(tolerantPattern(search.pattern));
   // A command filter allows only the plain pattern. If that may miss another case, the refusal is still reported.
-  const answer = tolerant.trouble?.detail === FILTERED.detail ? await searchFor(search.pattern) : tolerant;
-  const ask = { ...search, units, since: `-${search.withinMs / 1000}s` };
-  const shell = shellOn(link, { signal, ...SEARCH_LIMITS });
-  const files = owners && (await searchFiles(shell, owners(node), tolerantPattern(search.pattern), ask));
-  const trouble =
-    answer.trouble ??
-    (/(?!\p{ASCII})\p{Cased}/u.test(search.pattern) ? tolerant.trouble : undefined) ??
-    (files?.hasFailed ? FILES_FAILED : undefined) ??
-    (files?.unreadable
-      ? { detail: `no permission to read ${files.unreadable}`, remedy: 'let the ssh account read it' }
-      : undefined);
+  const journalResult =
+    tolerantResult.trouble?.detail === FILTERED.detail ? await searchFor(search.pattern) : tolerantResult;
+  const fileQuery = { ...search, units, since: `-${search.withinMs / 1000}s` };
+  const shell = shellOn(connection, { signal, ...SEARCH_LIMITS });
+  const fileResult =
+    owners && (await searchFiles(shell, owners(node), tolerantPattern(search.pattern), fileQuery));
+  const mayMissOtherCase = /(?!\p{ASCII})\p{Cased}/u.test(search.pattern);
+  const problem =
+    journalResult.trouble ??
+    (mayMissOtherCase ? tolerantResult.trouble : undefined) ??
+    fileSearchProblem(fileResult);
   if (signal.aborted) return;
   // Any unit matches here, so its name comes from the node and must be sanitised.
-  const journal = entriesOf(answer.records, { has: () => true }, VIEW_CHARS).map((entry) => ({
+  const journalEntries = entriesOf(journalResult.records, { has: () => true }, VIEW_CHARS).map((entry) => ({
     ...entry,
     line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },
   }));
-  const all = [...journal, ...(files?.entries ?? [])];
-  if (all.length > journal.length) all.sort((one, other) => other.atUs - one.atUs);
-  const batch = { node, entries: all.slice(0, search.lines).toReversed(), shed: 0 };
-  const isCut = all.length > search.lines || files?.isCut || (answer.ran.ok && answer.ran.truncated);
-  if (trouble === undefined) return found(batch, { state: 'read', isCut });
-  const detail = trouble.detail === NO_RIGHT ? 'no permission to read the whole journal' : trouble.detail;
-  found(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: trouble.remedy });
+  const entries = [...journalEntries, ...(fileResult?.entries ?? [])];
+  if (entries.length > journalEntries.length) entries.sort((a, b) => b.atUs - a.atUs);
+  const batch = { node, entries: entries.slice(0, search.lines).toReversed(), shed: 0 };
+  const isCut =
+    entries.length > search.lines ||
+    fileResult?.isCut ||
+    (journalResult.ran.ok && journalResult.ran.truncated);
+  if (problem === undefined) return found(batch, { state: 'read', isCut });
+  const detail = problem.detail === NO_RIGHT ? 'no permission to read the whole journal' : problem.detail;
+  found(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: problem.remedy });
 };
 
 /** Resolves when all nodes have answered or were given up. Never rejects. */
@@ -165,7 +174,7 @@ export const searchJournals = async (
   search: JournalSearch,
   options: SearchOptions,
 ): Promise<void> => {
-  await new PQueue({ concurrency: AT_ONCE }).addAll(
+  await new PQueue({ concurrency: MAX_CONCURRENT_NODES }).addAll(
     parts.map((part) => () => searchNode(part, search, options)),
   );
 };

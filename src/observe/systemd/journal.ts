@@ -55,8 +55,10 @@ const unitOption = (unit: UnitName): string =>
   `--${isUserUnit(unit) ? 'user-' : ''}unit=${systemdName(unit)}`;
 
 /** `--user-unit` covers only the ssh account, so the units of other accounts are replaced with their user managers. */
-export const withForeign = (units: readonly UnitName[], foreign: readonly UnitName[]): readonly UnitName[] =>
-  units.map((unit) => (foreign.includes(unit) ? 'user@*.service' : unit));
+export const withForeign = (
+  units: readonly UnitName[],
+  foreignUnits: readonly UnitName[],
+): readonly UnitName[] => units.map((unit) => (foreignUnits.includes(unit) ? 'user@*.service' : unit));
 
 export type JournalSelection = Partial<JournalAsk> & {
   /** Default JOURNAL_FIELDS. */
@@ -74,8 +76,8 @@ const ALL_NAMESPACES = '--namespace=*';
 export const journalctl = (selection: JournalSelection): string[] => {
   const { units = [], follow, lines, boot, invocations = [], since, priority, isNewestFirst } = selection;
   const { fields = JOURNAL_FIELDS, matches = [], untilMs } = selection;
-  const fromUnit = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
-  const fromSystemd = invocations.map((id) => `INVOCATION_ID=${id}`);
+  const unitMatches = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
+  const systemdMatches = invocations.map((id) => `INVOCATION_ID=${id}`);
   return [
     'journalctl',
     ...(follow ? ['--follow'] : []),
@@ -91,7 +93,7 @@ export const journalctl = (selection: JournalSelection): string[] => {
     ...(untilMs === undefined ? [] : [`--until=@${(untilMs / 1000).toFixed(3)}`]),
     ...(priority === undefined ? [] : [`--priority=${priority}`]),
     ...units.map(unitOption),
-    ...(fromUnit.length === 0 ? [] : [...fromUnit, '+', ...fromSystemd]),
+    ...(unitMatches.length === 0 ? [] : [...unitMatches, '+', ...systemdMatches]),
     ...matches,
   ];
 };
@@ -99,21 +101,21 @@ export const journalctl = (selection: JournalSelection): string[] => {
 export const NO_RIGHT = 'no permission to read the journal';
 const TOO_OLD = 'its journalctl is too old';
 /** This group owns the journal. The group adm has access only through ACLs, so a member of it may still be refused. */
-const GROUPS = 'add the user to group systemd-journal';
+const GROUP_REMEDY = 'add the user to group systemd-journal';
 
 /** The messages on stderr that mean the journal cannot be read. journalctl may still keep running, or exit with 0. */
 const REFUSALS: readonly { regex: RegExp; detail: string; remedy: string }[] = [
   {
     regex: /not seeing messages from other users|insufficient permissions|Permission denied/iu,
     detail: NO_RIGHT,
-    remedy: GROUPS,
+    remedy: GROUP_REMEDY,
   },
   {
     // Not every message of sudo is a refusal: it may complain about the host name and still work.
     regex:
       /^sudo(?:-rs)?: .*(?:password|terminal)|sudo.{0,20}(?:not found|No such file)|not found: sudo|not allowed to execute|may not run sudo|not in the sudoers/imu,
     detail: NO_RIGHT,
-    remedy: `${GROUPS}, or let it sudo journalctl`,
+    remedy: `${GROUP_REMEDY}, or let it sudo journalctl`,
   },
   {
     regex: /No journal files were (?:found|opened)/iu,
@@ -141,8 +143,9 @@ export const refusalOf = (stderr: string): FeedTrouble | undefined => {
 /** Also recognises a refusal by sudo in another language, from its exit code and the `sudo` prefix. */
 export const refusalAtEnd = (end: OpenEnd): FeedTrouble | undefined => {
   if (end.kind !== 'exited') return undefined;
-  const bySudo = end.exitCode === 1 && /^sudo\b/mu.test(end.stderr) ? 'sudo: a password is required' : '';
-  return refusalOf(end.stderr) ?? refusalOf(bySudo);
+  const sudoRefusal =
+    end.exitCode === 1 && /^sudo\b/mu.test(end.stderr) ? 'sudo: a password is required' : '';
+  return refusalOf(end.stderr) ?? refusalOf(sudoRefusal);
 };
 
 /** The command to try after this refusal: one for an older systemd, or one with sudo if `sudo` allows that. */
@@ -152,10 +155,12 @@ export const fallbackOf = (
   sudo: boolean,
 ): Command | undefined => {
   if (detail === TOO_OLD)
-    return command.includes(ALL_NAMESPACES) ? command.filter((word) => word !== ALL_NAMESPACES) : undefined;
-  const at = command.indexOf('journalctl');
+    return command.includes(ALL_NAMESPACES)
+      ? command.filter((argument) => argument !== ALL_NAMESPACES)
+      : undefined;
+  const index = command.indexOf('journalctl');
   return sudo && detail === NO_RIGHT && !command.includes('sudo')
-    ? command.toSpliced(at, 0, 'sudo', '-n')
+    ? command.toSpliced(index, 0, 'sudo', '-n')
     : undefined;
 };
 
@@ -167,13 +172,13 @@ const mayReadAll = new WeakSet<LinkState>();
  * with JSON. Resolves with undefined if `command` cannot have missed lines for that reason.
  */
 export const silentRefusal = async (shell: NodeShell, command: Command): Promise<FeedTrouble | undefined> => {
-  const has = (start: string): boolean => command.some((word) => word.startsWith(start));
+  const hasOption = (start: string): boolean => command.some((argument) => argument.startsWith(start));
   const state = shell.state();
-  if (command.includes('sudo') || (has('--user-unit=') && !has('--unit=')) || mayReadAll.has(state))
-    return undefined;
-  const ran = await shell.run(['journalctl', '--no-pager', '--lines=0']);
-  const refusal = ran.ok ? refusalOf(ran.stderr) : undefined;
-  if (ran.ok && refusal === undefined) mayReadAll.add(state);
+  const hasOnlyUserUnits = hasOption('--user-unit=') && !hasOption('--unit=');
+  if (command.includes('sudo') || hasOnlyUserUnits || mayReadAll.has(state)) return undefined;
+  const result = await shell.run(['journalctl', '--no-pager', '--lines=0']);
+  const refusal = result.ok ? refusalOf(result.stderr) : undefined;
+  if (result.ok && refusal === undefined) mayReadAll.add(state);
   return refusal;
 };
 
@@ -191,43 +196,43 @@ export type JournalOptions = Pick<FeedOptions, 'node' | 'link' | 'clock' | 'obse
 
 /** Reads one session until the returned function is called, which also reports the last lines. */
 const readSession = (
-  { command: running, argv, live, fail }: FeedSession,
+  { command: process, argv, live, fail }: FeedSession,
   { link, intake, ask, report }: FollowOptions,
 ): (() => void) => {
-  let draining: NodeJS.Timeout | undefined;
+  let drainTimer: NodeJS.Timeout | undefined;
   let errorText = '';
   intake.restart(ask.lines);
   // The check also runs after lines have arrived, because they may be only those of the account.
-  const quiet = setTimeout(async () => {
+  const silenceTimer = setTimeout(async () => {
     const refusal = await silentRefusal(shellOn(link), argv);
     if (refusal === undefined) live();
     else fail(refusal);
   }, QUIET_IS_LIVE_MS);
   const drain = (): void => {
-    draining = undefined;
+    drainTimer = undefined;
     report();
   };
-  const onOut = (chunk: Uint8Array): void => {
+  const onStdout = (chunk: Uint8Array): void => {
     // A brace means a JSON entry. Text such as "-- No entries --" may come before the reason for a refusal.
     if (chunk.includes(BRACE)) live();
     intake.take(chunk);
-    draining ??= setTimeout(drain, DRAIN_MS);
+    drainTimer ??= setTimeout(drain, DRAIN_MS);
   };
-  const onErr = (chunk: Uint8Array): void => {
+  const onStderr = (chunk: Uint8Array): void => {
     if (errorText.length >= STDERR_CHARS) return;
     errorText = `${errorText}${new TextDecoder().decode(chunk)}`.slice(0, STDERR_CHARS);
     const refusal = refusalOf(errorText);
     if (refusal !== undefined) fail(refusal);
   };
-  running.stdout.on('data', onOut);
-  running.stderr.on('data', onErr);
+  process.stdout.on('data', onStdout);
+  process.stderr.on('data', onStderr);
   return () => {
-    clearTimeout(quiet);
-    clearTimeout(draining);
-    running.stdout.off('data', onOut);
-    running.stderr.off('data', onErr);
+    clearTimeout(silenceTimer);
+    clearTimeout(drainTimer);
+    process.stdout.off('data', onStdout);
+    process.stderr.off('data', onStderr);
     // Drains the pipe, so that unread output does not keep the process from ending.
-    running.stdout.resume();
+    process.stdout.resume();
     report();
   };
 };
@@ -278,6 +283,6 @@ export const journalFeed = (options: JournalOptions): Feed => {
       observe({ kind: 'job-end', node, end: asWatched(aliases, { atMs, unit: line.unit, ...job }) });
     }
   };
-  const ask: JournalAsk = { units: withForeign(units, foreign), follow: true, boot: 0, lines: BACKLOG };
-  return followJournal({ node, link, ask, sudo: options.sudo, clock, intake, report, observe });
+  const request: JournalAsk = { units: withForeign(units, foreign), follow: true, boot: 0, lines: BACKLOG };
+  return followJournal({ node, link, ask: request, sudo: options.sudo, clock, intake, report, observe });
 };

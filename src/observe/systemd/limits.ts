@@ -50,7 +50,7 @@ export type LimitReading = {
   readonly files: CgroupFiles;
 };
 
-type Found = Omit<UnitLimit, 'sinceMs'>;
+type LimitHit = Omit<UnitLimit, 'sinceMs'>;
 
 /** Parses `812 Ssl 0::/system.slice/nginx.service`. Hosts with cgroup v1 list further hierarchies before that one. */
 export const parseProcessGroups = (lines: Lines): readonly Process[] =>
@@ -87,23 +87,28 @@ export const parseCgroupFiles = (lines: Lines): CgroupFiles => {
 /** The limit that one control group has hit between two readings, if any. */
 const cgroupLimit = (
   cgroup: string,
-  before: CgroupFiles,
-  now: CgroupFiles,
-): Omit<Found, 'unit'> | undefined => {
-  const rise = (file: string, key: string): number =>
-    Number(now(cgroup, file, `${key} `)) - Number(before(cgroup, file, `${key} `));
-  const pressure = (file: string): number => Number.parseFloat(now(cgroup, file, 'some avg10=') ?? '') / 100;
-  const [quota = 0, period = 0] = now(cgroup, 'cpu.max')?.split(' ').map(Number) ?? [];
-  const tasks = Number(now(cgroup, 'pids.max'));
-  const bytes = Number(now(cgroup, 'memory.high'));
+  previous: CgroupFiles,
+  current: CgroupFiles,
+): Omit<LimitHit, 'unit'> | undefined => {
+  const increaseOf = (file: string, key: string): number =>
+    Number(current(cgroup, file, `${key} `)) - Number(previous(cgroup, file, `${key} `));
+  const pressure = (file: string): number =>
+    Number.parseFloat(current(cgroup, file, 'some avg10=') ?? '') / 100;
+  const [quota = 0, period = 0] = current(cgroup, 'cpu.max')?.split(' ').map(Number) ?? [];
+  const tasks = Number(current(cgroup, 'pids.max'));
+  const bytes = Number(current(cgroup, 'memory.high'));
   const owner = cgroup.slice(cgroup.lastIndexOf('/') + 1);
-  if (now(cgroup, 'cgroup.events', 'frozen ') === '1') return { kind: 'suspended', owner };
-  if (tasks > 0 && rise('pids.events', 'max') > 0) return { kind: 'tasks', owner, value: tasks };
+  if (current(cgroup, 'cgroup.events', 'frozen ') === '1') return { kind: 'suspended', owner };
+  if (tasks > 0 && increaseOf('pids.events', 'max') > 0) return { kind: 'tasks', owner, value: tasks };
   // A healthy reader of files reaches MemoryHigh too, but loses almost no time there.
-  if (bytes > 0 && rise('memory.events', 'high') > 0 && pressure('memory.pressure') >= STALLED_SHARE.memory)
+  if (
+    bytes > 0 &&
+    increaseOf('memory.events', 'high') > 0 &&
+    pressure('memory.pressure') >= STALLED_SHARE.memory
+  )
     return { kind: 'memory', owner, value: bytes };
-  const throttled = rise('cpu.stat', 'nr_throttled') / rise('cpu.stat', 'nr_periods');
-  if (quota > 0 && period > 0 && throttled >= STALLED_SHARE.cpu)
+  const throttledShare = increaseOf('cpu.stat', 'nr_throttled') / increaseOf('cpu.stat', 'nr_periods');
+  if (quota > 0 && period > 0 && throttledShare >= STALLED_SHARE.cpu)
     return { kind: 'cpu', owner, value: Math.round((100 * quota) / period) };
   const isUnit = !owner.endsWith('.slice');
   return isUnit && pressure('io.pressure') >= STALLED_SHARE.disk ? { kind: 'disk', owner } : undefined;
@@ -123,36 +128,42 @@ const lockWaits = ({ locks }: LimitReading) => {
 };
 
 const lockLimit = (
-  members: readonly Process[],
-  before: LimitReading,
-  now: LimitReading,
-): Omit<Found, 'unit'> | undefined => {
-  const contended = new Set(lockWaits(before).map(({ file }) => file));
-  const pids = new Set(members.map(({ pid }) => pid));
+  unitProcesses: readonly Process[],
+  previous: LimitReading,
+  current: LimitReading,
+): Omit<LimitHit, 'unit'> | undefined => {
+  const contendedFiles = new Set(lockWaits(previous).map(({ file }) => file));
+  const pids = new Set(unitProcesses.map(({ pid }) => pid));
   // The idle workers of a prefork server wait for a lock that one of them holds.
-  const wait = lockWaits(now).find(
-    ({ pid, file, holder = 0 }) => pids.has(pid) && contended.has(file) && !pids.has(holder),
+  const wait = lockWaits(current).find(
+    ({ pid, file, holder = 0 }) => pids.has(pid) && contendedFiles.has(file) && !pids.has(holder),
   );
   return (
     wait && {
       kind: 'lock',
-      owner: now.processes.find(({ pid }) => pid === wait.holder)?.unit,
+      owner: current.processes.find(({ pid }) => pid === wait.holder)?.unit,
       value: wait.holder,
     }
   );
 };
 
-const suspension = (members: readonly Process[], before: LimitReading): Omit<Found, 'unit'> | undefined => {
+const findSuspension = (
+  unitProcesses: readonly Process[],
+  previous: LimitReading,
+): Omit<LimitHit, 'unit'> | undefined => {
   const isStopped = ({ state }: Process): boolean => state.startsWith('T');
-  const earlier = new Set(before.processes.filter(isStopped).map(({ pid }) => pid));
-  const stopped = members.find((one) => isStopped(one) && earlier.has(one.pid));
-  return stopped && { kind: 'suspended', owner: stopped.unit, value: stopped.pid };
+  const previouslyStopped = new Set(previous.processes.filter(isStopped).map(({ pid }) => pid));
+  const stoppedProcess = unitProcesses.find(
+    (process) => isStopped(process) && previouslyStopped.has(process.pid),
+  );
+  return stoppedProcess && { kind: 'suspended', owner: stoppedProcess.unit, value: stoppedProcess.pid };
 };
 
 /** The processes of a unit. Docker runs each container in a scope of its own. */
-const processesOf = (unit: UnitName, all: readonly Process[]): readonly Process[] =>
-  all.filter(
-    (one) => one.unit === unit || (unit === 'docker.service' && /^docker-\w+\.scope$/u.test(one.unit)),
+const processesOf = (unit: UnitName, processes: readonly Process[]): readonly Process[] =>
+  processes.filter(
+    (process) =>
+      process.unit === unit || (unit === 'docker.service' && /^docker-\w+\.scope$/u.test(process.unit)),
   );
 
 const cgroupsOf = (processes: readonly Process[]): readonly string[] =>
@@ -161,15 +172,16 @@ const cgroupsOf = (processes: readonly Process[]): readonly string[] =>
 /** What has held back each of the units between two readings. */
 export const limitsBetween = (
   units: readonly UnitName[],
-  before: LimitReading,
-  now: LimitReading,
-): readonly Found[] =>
+  previous: LimitReading,
+  current: LimitReading,
+): readonly LimitHit[] =>
   units.flatMap((unit) => {
-    const members = processesOf(unit, now.processes);
-    const [ofCgroup] = cgroupsOf(members).flatMap(
-      (cgroup) => cgroupLimit(cgroup, before.files, now.files) ?? [],
+    const unitProcesses = processesOf(unit, current.processes);
+    const [cgroupHit] = cgroupsOf(unitProcesses).flatMap(
+      (cgroup) => cgroupLimit(cgroup, previous.files, current.files) ?? [],
     );
-    const limit = lockLimit(members, before, now) ?? ofCgroup ?? suspension(members, before);
+    const limit =
+      lockLimit(unitProcesses, previous, current) ?? cgroupHit ?? findSuspension(unitProcesses, previous);
     return limit ? { unit, ...limit } : [];
   });
 
@@ -183,13 +195,13 @@ const takeReading = async (
   const cgroups = [
     ...new Set(units.slice(0, MAX_UNITS).flatMap((unit) => cgroupsOf(processesOf(unit, processes)))),
   ];
-  const ran = cgroups.length > 0 ? await shell.run(cgroupCommand(cgroups)) : undefined;
-  if (ran?.ok && ran.stdout === '' && ran.stderr === '')
+  const result = cgroups.length > 0 ? await shell.run(cgroupCommand(cgroups)) : undefined;
+  if (result?.ok && result.stdout === '' && result.stderr === '')
     shell.cannotSee({
       why: 'the node has no cgroup v2',
       remedy: 'boot it with the unified cgroup hierarchy',
     });
-  return { processes, locks: parts.locks, files: parseCgroupFiles(linesOf(ran?.ok ? ran.stdout : '')) };
+  return { processes, locks: parts.locks, files: parseCgroupFiles(linesOf(result?.ok ? result.stdout : '')) };
 };
 
 type State = {
@@ -198,11 +210,11 @@ type State = {
   readonly hits: Map<UnitName, { readonly limit: UnitLimit; readonly atMs: number }>;
 };
 
-const remember = ({ hits }: State, found: readonly Found[], atMs: number): readonly UnitLimit[] => {
-  for (const one of found) {
-    const before = hits.get(one.unit)?.limit;
-    hits.set(one.unit, {
-      limit: { ...one, sinceMs: before?.kind === one.kind ? before.sinceMs : atMs },
+const recordHits = ({ hits }: State, newHits: readonly LimitHit[], atMs: number): readonly UnitLimit[] => {
+  for (const newHit of newHits) {
+    const previous = hits.get(newHit.unit)?.limit;
+    hits.set(newHit.unit, {
+      limit: { ...newHit, sinceMs: previous?.kind === newHit.kind ? previous.sinceMs : atMs },
       atMs,
     });
   }
@@ -224,10 +236,10 @@ export const limitsCollector = defineCollector({
       state.hits.clear();
       return cluster?.facts.limits.has(node.name) ? [] : undefined;
     }
-    const before = state.last ?? (await takeReading(shell, units));
-    if (before === undefined) return remember(state, [], clock.now());
+    const previous = state.last ?? (await takeReading(shell, units));
+    if (previous === undefined) return recordHits(state, [], clock.now());
     if (state.last === undefined) await pause(SAMPLE_MS, shell.signal);
     state.last = await takeReading(shell, units);
-    return remember(state, state.last ? limitsBetween(units, before, state.last) : [], clock.now());
+    return recordHits(state, state.last ? limitsBetween(units, previous, state.last) : [], clock.now());
   },
 });

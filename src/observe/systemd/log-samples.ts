@@ -23,7 +23,7 @@ import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.t
 import { unhealthyUnits } from './unit-details.ts';
 
 const MAX_SAMPLED_UNITS = 8;
-const SAMPLE = { withinMs: 7 * 86_400_000, lines: 300 };
+const SAMPLE_QUERY = { withinMs: 7 * 86_400_000, lines: 300 };
 /** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
 const TRACE_LINES = 400;
 
@@ -34,8 +34,8 @@ export const agedLinesOf = (
   { bootId, monotonicMs }: Pick<NodeUnits, 'bootId' | 'monotonicMs'>,
 ): readonly AgedLine[] => {
   const entries = entriesOf(records.toReversed(), new Set([id]));
-  return withInvocations(entries.map(({ line }) => line)).map((line, at) => {
-    const { boot, monotonicUs = 0 } = entries[at] ?? {};
+  return withInvocations(entries.map(({ line }) => line)).map((line, index) => {
+    const { boot, monotonicUs = 0 } = entries[index] ?? {};
     const isThisBoot = monotonicMs !== undefined && boot === bootId?.replaceAll('-', '');
     return { line: { ...line, unit }, agoMs: isThisBoot ? monotonicMs - monotonicUs / 1000 : Infinity };
   });
@@ -51,11 +51,18 @@ const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
       const instance = instanceAt(cluster, { service, node });
       const unit = instance?.unit && unitIn(snapshot, instance.unit.unit);
       if (instance === undefined || unit === undefined) return [];
-      const cause = causes.find((one) => hasSubject(one, instanceSubject(instance)));
+      const cause = causes.find((candidate) => hasSubject(candidate, instanceSubject(instance)));
       return cause !== undefined || passesChecks(instance) ? [{ unit, cause }] : [];
     })
-    .toSorted((one, other) => Number(one.cause === undefined) - Number(other.cause === undefined))
+    .toSorted((a, b) => Number(a.cause === undefined) - Number(b.cause === undefined))
     .slice(0, MAX_SAMPLED_UNITS);
+};
+
+/** When a unit last worked according to its log, by our clock, ms. */
+const lastWorkedAtMs = (lines: readonly AgedLine[], snapshot: NodeUnits): number | undefined => {
+  const agoMs = workedAgoMs(lines);
+  // A line of an earlier boot has no age, but is older than this boot.
+  return agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
 };
 
 export const logSamplesCollector = defineCollector({
@@ -75,30 +82,31 @@ export const logSamplesCollector = defineCollector({
     };
     const atMs = clock.now();
     const samples: LogSample[] = [];
-    const wanted = unitsToSample(cluster, node.name, snapshot);
-    if (wanted.length === 0) return undefined;
-    const ask = { ...SAMPLE, units: wanted.map(({ unit }) => unit.unit) };
-    const files = await readFiles(shell, logOwners(run.topology, run.units), ask);
+    const targets = unitsToSample(cluster, node.name, snapshot);
+    if (targets.length === 0) return undefined;
+    const fileQuery = { ...SAMPLE_QUERY, units: targets.map(({ unit }) => unit.unit) };
+    const files = await readFiles(shell, logOwners(run.topology, run.units), fileQuery);
     // Each unit has a query of its own, so that one that floods its log hides no other.
-    for (const { unit, cause } of wanted) {
+    for (const { unit, cause } of targets) {
       const records = await queryJournal(shell, {
-        ...SAMPLE,
+        ...SAMPLE_QUERY,
         units: [unit.id ?? unit.unit],
         sudo,
         onTrouble,
       });
       if (records === undefined) break;
-      const onset = cause && {
+      const fileLines = files.entries.flatMap(({ line }) =>
+        line.unit === unit.unit ? recordable(line) : [],
+      );
+      const journalLines = agedLinesOf(records, unit, snapshot);
+      const nodeTimeAtSnapshotMs = files.nowMs - (atMs - snapshot.atMs);
+      const lines = withFileLines(journalLines, fileLines, nodeTimeAtSnapshotMs);
+      const faultOnset = cause && {
         run: unit.invocation,
         agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changed.fromMs,
       };
-      const lines = agedLinesOf(records, unit, snapshot);
-      const agoMs = workedAgoMs(lines);
-      // A line of an earlier boot has no age, but is older than this boot.
-      const workedAtMs = agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
-      const inFiles = files.entries.flatMap(({ line }) => (line.unit === unit.unit ? recordable(line) : []));
-      const all = withFileLines(lines, inFiles, files.nowMs - (atMs - snapshot.atMs));
-      samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(all, onset) });
+      const workedAtMs = lastWorkedAtMs(journalLines, snapshot);
+      samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(lines, faultOnset) });
     }
     return samples.length === 0 ? undefined : samples;
   },
@@ -119,7 +127,7 @@ const failingUnits = ({ units = [], monotonicMs = 0 }: Partial<NodeUnits> = {}):
 export const backlogCollector = defineCollector({
   name: 'backlog',
   dueAt: ['fault'],
-  isDue: (now, before) => failingUnits(now).some((unit) => !failingUnits(before).includes(unit)),
+  isDue: (current, previous) => failingUnits(current).some((unit) => !failingUnits(previous).includes(unit)),
   isOptIn: true,
   priority: 1,
   newState: () => new Set<string>(),
@@ -127,21 +135,27 @@ export const backlogCollector = defineCollector({
     if (!isOnce && cluster?.facts.pushed.get(node.name)?.feeds.journal?.state !== 'live') return undefined;
     const steps = cluster?.nodes.get(node.name)?.steps ?? [];
     const lateSteps = steps.flatMap(({ unit, state }) => (state === 'late' ? unit : []));
-    const wanted = new Set(
+    const wantedUnits = new Set(
       realNames(snapshot, [...failingUnits(snapshot), ...unhealthyUnits(cluster, node.name), ...lateSteps]),
     );
-    const units = [...wanted.difference(alreadyRead)];
+    const units = [...wantedUnits.difference(alreadyRead)];
     if (units.length === 0) return undefined;
     for (const unit of units) alreadyRead.add(unit);
     const lines = LOG_LINES_KEPT * units.length + TRACE_LINES;
-    const onTrouble: JournalQuery['onTrouble'] = (_, hasAnswered) => {
-      if (!hasAnswered) for (const unit of units) alreadyRead.delete(unit);
+    const onTrouble: JournalQuery['onTrouble'] = (_, hasResponded) => {
+      if (!hasResponded) for (const unit of units) alreadyRead.delete(unit);
     };
-    const query = (some: readonly string[]) =>
-      queryJournal(shell, { units: some, lines, boot: 0, sudo, onTrouble });
-    const found = (await newestOfEach(query, units, lines))?.map(({ line }) => asWatched(snapshot, line));
+    const query = (subset: readonly string[]) =>
+      queryJournal(shell, { units: subset, lines, boot: 0, sudo, onTrouble });
+    const logLines = (await newestOfEach(query, units, lines))?.map(({ line }) => asWatched(snapshot, line));
     return (
-      found && { kind: 'log', node: node.name, lines: withShortTraces(found), dropped: 0, isBacklog: true }
+      logLines && {
+        kind: 'log',
+        node: node.name,
+        lines: withShortTraces(logLines),
+        dropped: 0,
+        isBacklog: true,
+      }
     );
   },
 });

@@ -23,13 +23,13 @@ import { literalPattern, searchJournals } from './journal-search.ts';
 import { shellOn } from './shell.ts';
 
 /** How many old lines are read from each node, and how many new lines of a unit one delivery may have. */
-const LINES = 500;
+const MAX_LINES = 500;
 /** The matches of a search are divided among its nodes, but each node may send at least `MATCHES_MIN`. */
-const MATCHES = 8000;
+const TOTAL_MATCHES = 8000;
 const MATCHES_MIN = 20;
 /** New lines are delivered soon, but at most ten times a second. */
-const SOON_MS = 20;
-const PACE_MS = 100;
+const MIN_DELAY_MS = 20;
+const DELIVERY_INTERVAL_MS = 100;
 const FILES_EVERY_MS = 2000;
 
 type LogSessionsOptions = {
@@ -53,65 +53,88 @@ const NO_ROUTE: LogSource = {
   remedy: 'the log continues when ssh is back',
 };
 
-const askOf = ({ mode, untilMs }: LogRequest, { units, runs = [] }: LogPart): JournalAsk => {
-  if (mode === 'run') return { units, lines: LINES, follow: true, invocations: runs };
-  if (mode === 'earlier') return { units, lines: LINES, follow: false, untilMs };
-  return { units, lines: LINES, follow: mode !== 'previous', boot: mode === 'previous' ? -1 : 0 };
+const defaultQuery = ({ mode, untilMs }: LogRequest, { units, runs = [] }: LogPart): JournalAsk => {
+  if (mode === 'run') return { units, lines: MAX_LINES, follow: true, invocations: runs };
+  if (mode === 'earlier') return { units, lines: MAX_LINES, follow: false, untilMs };
+  return { units, lines: MAX_LINES, follow: mode !== 'previous', boot: mode === 'previous' ? -1 : 0 };
 };
 
 /** Creates the reader of one node. `onChange` is called when it has new lines, or with the new state of its source. */
 const createReader = (
   node: NodeName,
-  ask: JournalAsk,
+  query: JournalAsk,
   options: LogSessionsOptions,
   onChange: (source?: LogSource) => void,
 ) => {
   const { clock, use = 'view' } = options;
-  const limit = Math.max(LINES, ask.lines);
+  const limit = Math.max(MAX_LINES, query.lines);
   // The intake outlives connections, so that no line is delivered twice.
-  const seen = createSeenLines(2 * limit);
-  const intake = createJournalIntake(unitSet(ask.units), {
+  const seenLines = createSeenLines(2 * limit);
+  const intake = createJournalIntake(unitSet(query.units), {
     linesPerUnit: () => limit,
     textChars: VIEW_CHARS,
-    seen,
+    seen: seenLines,
   });
   /** The lines of a journal that is not followed, until they are drained. */
-  const unfollowed: LogBatch['entries'][number][] = [];
-  let current: { readonly link?: Link; readonly sudo: boolean; readonly stream?: Feed } | undefined;
-  let isRead = false;
-  const closing = new AbortController();
-  const fromFiles: LogBatch[] = [];
+  const pendingEntries: LogBatch['entries'][number][] = [];
+  let binding: { readonly link?: Link; readonly sudo: boolean; readonly stream?: Feed } | undefined;
+  let isFinished = false;
+  const abortController = new AbortController();
+  const fileBatches: LogBatch[] = [];
 
-  const followFiles = async (owners: (node: NodeName) => LogOwners, { signal } = closing) => {
-    for (const cursor = {}; !signal.aborted; await pause(FILES_EVERY_MS, signal)) {
-      const link = options.link(node);
-      const read =
-        link &&
-        (await readFiles(shellOn(link, { signal }), owners(node), { ...ask, showsFailures: true }, cursor));
-      if (!read?.entries.length || signal.aborted) continue;
-      fromFiles.push({ node, entries: read.entries, shed: read.shed });
-      onChange();
+  const followFiles = async (owners: (node: NodeName) => LogOwners) => {
+    const { signal } = abortController;
+    const cursor = {};
+    while (!signal.aborted) {
+      const connection = options.link(node);
+      const result =
+        connection &&
+        (await readFiles(
+          shellOn(connection, { signal }),
+          owners(node),
+          { ...query, showsFailures: true },
+          cursor,
+        ));
+      if (result?.entries.length && !signal.aborted) {
+        fileBatches.push({ node, entries: result.entries, shed: result.shed });
+        onChange();
+      }
+      await pause(FILES_EVERY_MS, signal);
     }
   };
-  if (options.owners && ask.follow) void followFiles(options.owners);
+  if (options.owners && query.follow) void followFiles(options.owners);
 
-  const follow = (link: Link, sudo: boolean): Feed => {
+  const follow = (connection: Link, sudo: boolean): Feed => {
     const observe = (observation: Observation): void => {
       if (observation.kind !== 'feed') return;
       const { sinceMs: _, ...source } = observation.state;
       onChange(source);
     };
-    return followJournal({ node, link, ask, sudo, use, clock, intake, report: () => onChange(), observe });
+    return followJournal({
+      node,
+      link: connection,
+      ask: query,
+      sudo,
+      use,
+      clock,
+      intake,
+      report: () => onChange(),
+      observe,
+    });
   };
-  const readOnce = (link: Link, sudo: boolean): Feed => {
+  const readOnce = (connection: Link, sudo: boolean): Feed => {
     const controller = new AbortController();
     let isStarted = false;
     const read = async (): Promise<void> => {
       isStarted = true;
-      const { entries, trouble } = await readJournal(shellOn(link, { signal: controller.signal }), ask, sudo);
+      const { entries, trouble } = await readJournal(
+        shellOn(connection, { signal: controller.signal }),
+        query,
+        sudo,
+      );
       if (controller.signal.aborted) return;
-      unfollowed.push(...entries.filter(({ cursor }) => !seen.isRepeated(cursor)));
-      isRead = trouble === undefined;
+      pendingEntries.push(...entries.filter(({ cursor }) => !seenLines.isRepeated(cursor)));
+      isFinished = trouble === undefined;
       onChange(trouble === undefined ? { state: 'read' } : { state: 'failed', ...trouble });
     };
     return {
@@ -122,43 +145,47 @@ const createReader = (
     };
   };
   const onLink = (state: LinkState): void => {
-    if (current?.stream === undefined) return;
+    if (binding?.stream === undefined) return;
     if (state.state === 'failed')
       onChange({ state: 'failed', detail: state.failure.detail, remedy: state.failure.remedy });
-    current.stream.onLink(state);
+    binding.stream.onLink(state);
   };
 
   return {
     node,
     onLink,
     close: (): void => {
-      closing.abort();
-      current?.stream?.close();
+      abortController.abort();
+      binding?.stream?.close();
     },
     /** Returns the lines since the last call, if there are any. */
     drain: (): readonly LogBatch[] => {
-      const { entries: followed, dropped: shed, gap } = intake.drain();
-      const entries = [...unfollowed.splice(0), ...followed];
-      return [...(entries.length + shed === 0 ? [] : [{ node, entries, shed, gap }]), ...fromFiles.splice(0)];
+      const { entries: followedEntries, dropped: shed, gap } = intake.drain();
+      const entries = [...pendingEntries.splice(0), ...followedEntries];
+      return [
+        ...(entries.length + shed === 0 ? [] : [{ node, entries, shed, gap }]),
+        ...fileBatches.splice(0),
+      ];
     },
     /** Starts reading over the current connection, unless the reader already uses it or has finished. */
     bind: (): void => {
-      const [link, sudo] = [options.link(node), options.sudo()];
-      if (isRead || (current?.link === link && current?.sudo === sudo)) return;
-      current?.stream?.close();
-      current = { link, sudo, stream: link && (ask.follow ? follow : readOnce)(link, sudo) };
-      onChange(link ? { state: 'opening' } : NO_ROUTE);
-      if (link) onLink(link.state());
+      const [connection, sudo] = [options.link(node), options.sudo()];
+      if (isFinished || (binding?.link === connection && binding?.sudo === sudo)) return;
+      binding?.stream?.close();
+      const openStream = query.follow ? follow : readOnce;
+      binding = { link: connection, sudo, stream: connection && openStream(connection, sudo) };
+      onChange(connection ? { state: 'opening' } : NO_ROUTE);
+      if (connection) onLink(connection.state());
     },
   };
 };
 
 /** Nothing is read until `open` is called. */
 export const createLogSessions = (options: LogSessionsOptions) => {
-  const { sudo, clock, ask = askOf, deliver } = options;
+  const { sudo, clock, ask = defaultQuery, deliver } = options;
   let readers: readonly ReturnType<typeof createReader>[] = [];
   let session = 0;
-  let searching: AbortController | undefined;
+  let searchController: AbortController | undefined;
   let timer: NodeJS.Timeout | undefined;
   let deliveredMs = Number.NEGATIVE_INFINITY;
   let changedSources = new Map<NodeName, LogSource>();
@@ -174,11 +201,14 @@ export const createLogSessions = (options: LogSessionsOptions) => {
   const readerOf = (request: LogRequest, part: LogPart) =>
     createReader(part.node, ask(request, part), options, (source) => {
       if (source !== undefined && session === request.session) changedSources.set(part.node, source);
-      timer ??= setTimeout(flush, Math.max(SOON_MS, deliveredMs + PACE_MS - clock.monotonic()));
+      timer ??= setTimeout(
+        flush,
+        Math.max(MIN_DELAY_MS, deliveredMs + DELIVERY_INTERVAL_MS - clock.monotonic()),
+      );
     });
   const search = ({ parts, text = '' }: LogRequest): void => {
-    searching = new AbortController();
-    const lines = Math.min(LINES, Math.max(MATCHES_MIN, Math.floor(MATCHES / parts.length)));
+    searchController = new AbortController();
+    const lines = Math.min(MAX_LINES, Math.max(MATCHES_MIN, Math.floor(TOTAL_MATCHES / parts.length)));
     // The view applies the exclusions.
     const { pattern, isRegex } = parseSearch(text);
     const query = {
@@ -186,9 +216,14 @@ export const createLogSessions = (options: LogSessionsOptions) => {
       withinMs: SEARCH_HOURS * 3_600_000,
       lines,
     };
-    const found = (batch: LogBatch, source: LogSource): void =>
+    const onResult = (batch: LogBatch, source: LogSource): void =>
       deliver({ session, batches: [batch], sources: new Map([[batch.node, source]]) });
-    void searchJournals(parts, query, { ...options, sudo: sudo(), signal: searching.signal, found });
+    void searchJournals(parts, query, {
+      ...options,
+      sudo: sudo(),
+      signal: searchController.signal,
+      found: onResult,
+    });
   };
 
   /** Must be called when the connections or the sudo setting may have changed. Open journals then use the new ones. */
@@ -196,7 +231,7 @@ export const createLogSessions = (options: LogSessionsOptions) => {
     for (const reader of readers) reader.bind();
   };
   const close = (): void => {
-    searching?.abort();
+    searchController?.abort();
     for (const reader of readers) reader.close();
     clearTimeout(timer);
     timer = undefined;

@@ -35,20 +35,21 @@ const HASH_CHARS = 16;
 
 /**
  * Runs the parts, and resolves with undefined unless their output is complete. `errors` has the lines of stderr.
- * `isLate` means that one of the commands may have been killed before its end.
+ * `mayBeIncomplete` means that one of the commands may have been killed before its end.
  */
-const ask = async <Asked extends Parts>(shell: NodeShell, commands: Asked) => {
+const runParts = async <Commands extends Parts>(shell: NodeShell, commands: Commands) => {
   const { status, parts, ran } = await shell.parts(commands);
   if (status !== 'complete' || !ran.ok || ran.truncated) return undefined;
-  return { ...parts, errors: linesOf(ran.stderr), isLate: ran.durationMs >= KILL_AFTER_S * 1000 };
+  return { ...parts, errors: linesOf(ran.stderr), mayBeIncomplete: ran.durationMs >= KILL_AFTER_S * 1000 };
 };
 
 /** Kills a command that waits for a dead mount, and makes it print its errors in English. */
-const bounded = (...command: Command): Command => killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', ...command);
+const withTimeout = (...command: Command): Command =>
+  killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', ...command);
 const unique = (paths: readonly string[]): readonly string[] => [...new Set(paths)].slice(0, PATHS_MAX);
 /** The command for these paths, or none: without paths it would read its input or the current folder. */
-const forPaths = (paths: readonly string[], before: Command, after: Command = []): readonly Command[] =>
-  paths.length === 0 ? [] : [bounded(...before, ...unique(paths), ...after)];
+const forPaths = (paths: readonly string[], prefix: Command, suffix: Command = []): readonly Command[] =>
+  paths.length === 0 ? [] : [withTimeout(...prefix, ...unique(paths), ...suffix)];
 
 /** `source`: the source package, such as slurm-wlm for slurmd. */
 type Package = NonNullable<UnitManifest['package']> & {
@@ -63,9 +64,11 @@ const packageOf = (name = '', version = '', files: readonly string[] = []): Pack
 
 /** Parses /nix/store/HASH-nginx-1.24.0/bin/nginx. If the name has no version, the hash serves as one. */
 export const nixPackage = (program: string): Package | undefined => {
-  const [, hash, full = ''] = /^\/nix\/store\/(\w{8})\w{24}-([^/]+)/u.exec(program) ?? [];
-  const at = full.search(/-\d/u);
-  return at < 0 ? packageOf(full, hash) : packageOf(full.slice(0, at), full.slice(at + 1));
+  const [, hash, fullName = ''] = /^\/nix\/store\/(\w{8})\w{24}-([^/]+)/u.exec(program) ?? [];
+  const versionIndex = fullName.search(/-\d/u);
+  return versionIndex < 0
+    ? packageOf(fullName, hash)
+    : packageOf(fullName.slice(0, versionIndex), fullName.slice(versionIndex + 1));
 };
 
 /** dpkg knows a file by one name, although /bin is a link to /usr/bin. */
@@ -74,46 +77,61 @@ const aliasesOf = (path: string): readonly string[] => [
   path.startsWith('/usr/') ? path.slice('/usr'.length) : `/usr${path}`,
 ];
 
-const askDpkg = async (shell: NodeShell, programs: readonly string[]) => {
-  const owned =
-    (await ask(shell, { owners: forPaths(programs.flatMap(aliasesOf), ['dpkg-query', '-S']) }))?.owners ?? [];
+const queryDpkg = async (shell: NodeShell, programs: readonly string[]) => {
+  const ownerLines =
+    (await runParts(shell, { owners: forPaths(programs.flatMap(aliasesOf), ['dpkg-query', '-S']) }))
+      ?.owners ?? [];
   // A line is "nginx: /usr/sbin/nginx", or has the architecture after the package name.
-  const owners = new Map(owned.map((line) => [line.split(': ')[1], /^(\w[\w.+-]{0,99}):/u.exec(line)?.[1]]));
+  const owners = new Map(
+    ownerLines.map((line) => [line.split(': ')[1], /^(\w[\w.+-]{0,99}):/u.exec(line)?.[1]]),
+  );
   const names = programs.map((program) => aliasesOf(program).flatMap((path) => owners.get(path) ?? [])[0]);
-  const known = names.filter((name) => name !== undefined);
+  const packageNames = names.filter((name) => name !== undefined);
   const status =
-    known.length === 0 ? undefined : await ask(shell, { packages: forPaths(known, ['dpkg-query', '-s']) });
+    packageNames.length === 0
+      ? undefined
+      : await runParts(shell, { packages: forPaths(packageNames, ['dpkg-query', '-s']) });
   const packages = blocksIn(status?.packages ?? []).map((lines) => {
     const field = (name: string) => lines.find((line) => line.startsWith(`${name}: `))?.split(' ')[1];
     // Below "Conffiles:", each line is " /etc/dnsmasq.conf HASH".
     const files = lines.flatMap((line) => /^ (\S+) [\da-f]{32}$/u.exec(line)?.[1] ?? []);
-    const found = packageOf(field('Package'), field('Version'), files);
-    return found && { ...found, source: field('Source') };
+    const parsedPackage = packageOf(field('Package'), field('Version'), files);
+    return parsedPackage && { ...parsedPackage, source: field('Source') };
   });
-  return names.map((name) => packages.find((one) => one !== undefined && one.name === name));
+  return names.map((name) =>
+    packages.find((candidate) => candidate !== undefined && candidate.name === name),
+  );
 };
 
-const askRpm = async (shell: NodeShell, programs: readonly string[]) => {
-  const answer = await ask(
+const queryRpm = async (shell: NodeShell, programs: readonly string[]) => {
+  const output = await runParts(
     shell,
-    numberedParts(programs.flatMap((path) => ['-qf', '-qcf'].map((how) => bounded('rpm', how, path)))),
+    numberedParts(
+      programs.flatMap((path) => ['-qf', '-qcf'].map((option) => withTimeout('rpm', option, path))),
+    ),
   );
   return programs.map((_, index) => {
-    const [full = ''] = answer?.[`item${2 * index}`] ?? [];
-    return packageOf(...splitRpmName(full), answer?.[`item${2 * index + 1}`]);
+    const [fullName = ''] = output?.[`item${2 * index}`] ?? [];
+    return packageOf(...splitRpmName(fullName), output?.[`item${2 * index + 1}`]);
   });
 };
 
-const askPackages = async (shell: NodeShell, programs: readonly string[], inEtc: readonly string[]) => {
-  const manager = inEtc.includes('/etc/dpkg') ? askDpkg : inEtc.includes('/etc/rpm') ? askRpm : undefined;
-  const found = programs.length === 0 ? [] : await manager?.(shell, programs);
-  return new Map(programs.map((program, index) => [program, nixPackage(program) ?? found?.[index]]));
+const packageReaderFor = (inEtc: readonly string[]) => {
+  if (inEtc.includes('/etc/dpkg')) return queryDpkg;
+  return inEtc.includes('/etc/rpm') ? queryRpm : undefined;
+};
+
+const queryPackages = async (shell: NodeShell, programs: readonly string[], inEtc: readonly string[]) => {
+  const readPackages = packageReaderFor(inEtc);
+  const packages = programs.length === 0 ? [] : await readPackages?.(shell, programs);
+  return new Map(programs.map((program, index) => [program, nixPackage(program) ?? packages?.[index]]));
 };
 
 /** Folders in which a package installs configuration for other programs. */
-const FOR_OTHERS = /^\/etc\/(?:init|logrotate|logcheck|cron|ufw|insserv|network|ppp|rsyslog|runit|sv\/)/u;
+const OTHER_PROGRAMS_CONFIG =
+  /^\/etc\/(?:init|logrotate|logcheck|cron|ufw|insserv|network|ppp|rsyslog|runit|sv\/)/u;
 /** changes.ts already reports changed files in these folders, or their times are meaningless, as in /nix. */
-const LISTED = /^\/(?:etc|usr|lib|s?bin|run|nix)\//u;
+const UNDATED_FOLDERS = /^\/(?:etc|usr|lib|s?bin|run|nix)\//u;
 const isWithin = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
 /** systemd lists a drop-in only after a reload. */
 const dropInFolder = ({ id }: UnitFiles): string => `/etc/systemd/system/${id}.d`;
@@ -126,60 +144,66 @@ type Stat = {
   readonly changedMs: number;
   readonly bytes: number;
   readonly inode?: string;
+  /** The whole line of `stat`, which changes when the file does. */
   readonly stamp: string;
 };
 const STAT = ['stat', '-L', '-c', '%Z,%s,%i,%n'];
 const statsIn = (lines: Lines): ReadonlyMap<string, Stat> =>
   new Map(
     lines.map((stamp) => {
-      const [changed, bytes, inode, ...path] = stamp.split(',');
-      return [path.join(','), { changedMs: Number(changed) * 1000, bytes: Number(bytes), inode, stamp }];
+      const [changedSeconds, bytes, inode, ...path] = stamp.split(',');
+      return [
+        path.join(','),
+        { changedMs: Number(changedSeconds) * 1000, bytes: Number(bytes), inode, stamp },
+      ];
     }),
   );
 
 /** The times and sizes of those paths that exist, after following links. Undefined if the node does not answer. */
 export const statFiles = async (shell: NodeShell, paths: readonly string[]) => {
-  const answer = await ask(shell, { stats: forPaths(paths, STAT) });
-  return answer && !answer.isLate ? statsIn(answer.stats) : undefined;
+  const output = await runParts(shell, { stats: forPaths(paths, STAT) });
+  return output && !output.mayBeIncomplete ? statsIn(output.stats) : undefined;
 };
 
 /** Finds the files of each unit. `inEtc`: the entries of /etc. Undefined if the node does not answer. */
 export const findParts = async (
   shell: NodeShell,
-  described: readonly UnitFiles[],
+  unitFiles: readonly UnitFiles[],
   inEtc: readonly string[],
 ) => {
-  const programs = unique(described.flatMap(({ program }) => program ?? []));
-  const packages = await askPackages(shell, programs, inEtc);
-  const withRoots = described.map((files) => {
+  const programs = unique(unitFiles.flatMap(({ program }) => program ?? []));
+  const packages = await queryPackages(shell, programs, inEtc);
+  const unitsWithRoots = unitFiles.map((files) => {
     const owner = packages.get(files.program ?? '');
-    const owned = (owner?.files ?? []).filter((path) => !FOR_OTHERS.test(path)).slice(0, FILES_MAX);
+    const packageFiles = (owner?.files ?? [])
+      .filter((path) => !OTHER_PROGRAMS_CONFIG.test(path))
+      .slice(0, FILES_MAX);
     const entries = ownEntries(files, [owner?.name ?? '', owner?.source ?? ''], inEtc);
-    return { ...files, owner, roots: [...files.named, ...entries, ...owned] };
+    return { ...files, owner, roots: [...files.named, ...entries, ...packageFiles] };
   });
-  const roots = [...withRoots.flatMap((unit) => unit.roots), ...described.map(dropInFolder)].filter(
+  const roots = [...unitsWithRoots.flatMap((unit) => unit.roots), ...unitFiles.map(dropInFolder)].filter(
     isPlainPath,
   );
   const [programStats, search] = await Promise.all([
-    ask(shell, { stats: forPaths(programs, STAT) }),
-    ask(shell, {
+    runParts(shell, { stats: forPaths(programs, STAT) }),
+    runParts(shell, {
       paths: forPaths(roots, ['find', '-L'], ['-maxdepth', '4', '-type', 'f', '-size', '-1024k']),
     }),
   ]);
   if (programStats === undefined || search === undefined) return undefined;
-  const missing = pathsWith('No such file or directory', programStats.errors);
-  const denied = pathsWith('Permission denied', search.errors);
-  const existing = [...search.paths, ...denied]
+  const missingPaths = pathsWith('No such file or directory', programStats.errors);
+  const deniedPaths = pathsWith('Permission denied', search.errors);
+  const existingPaths = [...search.paths, ...deniedPaths]
     .filter((path) => isPlainPath(path) && !isLeftOver(path))
     .slice(0, 10 * PATHS_MAX)
     .toSorted();
-  const below = (folders: readonly string[]): readonly string[] =>
-    unique(existing.filter((path) => folders.some((folder) => isWithin(path, folder))));
+  const filesBelow = (folders: readonly string[]): readonly string[] =>
+    unique(existingPaths.filter((path) => folders.some((folder) => isWithin(path, folder))));
   const partsOf = (role: ManifestPart['role'], paths: readonly (string | undefined)[]): ManifestPart[] =>
     paths.slice(0, FILES_MAX).flatMap((path) => (path === undefined ? [] : { path, role }));
-  const units = withRoots.map((unit) => {
-    const configuration = below(unit.roots);
-    const newDropIns = below([dropInFolder(unit)]).filter((path) => path.endsWith('.conf'));
+  const units = unitsWithRoots.map((unit) => {
+    const configuration = filesBelow(unit.roots);
+    const newDropIns = filesBelow([dropInFolder(unit)]).filter((path) => path.endsWith('.conf'));
     const parts = [
       ...partsOf('unit', [unit.unitFile]),
       ...partsOf('drop-in', unique([...unit.dropIns, ...newDropIns])),
@@ -187,10 +211,10 @@ export const findParts = async (
       ...partsOf('program', [unit.program]),
     ];
     const isPartial =
-      search.isLate ||
+      search.mayBeIncomplete ||
       configuration.length > FILES_MAX ||
-      configuration.some((path) => denied.includes(path));
-    return { ...unit, parts, isPartial, isProgramMissing: missing.includes(unit.program ?? '') };
+      configuration.some((path) => deniedPaths.includes(path));
+    return { ...unit, parts, isPartial, isProgramMissing: missingPaths.includes(unit.program ?? '') };
   });
   return { units, programStats: statsIn(programStats.stats) };
 };
@@ -201,7 +225,7 @@ type HashCache = { byStamp: ReadonlyMap<string | undefined, string | undefined> 
 /** Reads what systemd knows about the files of these units. `bootMs` is the time of the boot on the node's wall clock. */
 export const describeUnits = async (shell: NodeShell, names: readonly UnitName[], clock: Clock) => {
   const atMs = clock.now();
-  const host = await ask(shell, {
+  const host = await runParts(shell, {
     units: [showCommand(FILE_PROPERTIES, names)],
     kernel: [['uname', '-r']],
     // In this order, a delay between the two makes a process look younger, and never a program newer.
@@ -210,58 +234,83 @@ export const describeUnits = async (shell: NodeShell, names: readonly UnitName[]
     etc: [['ls', '/etc']],
   });
   if (host === undefined) return undefined;
-  const [[kernel], [uptime = ''], [date = '']] = [host.kernel, host.uptime, host.date];
+  const [kernel] = host.kernel;
+  const [uptime = ''] = host.uptime;
+  const [date = ''] = host.date;
   const aheadMs = clockIn([date], [atMs, clock.now()]) ?? 0;
   const bootMs = (Number.parseFloat(date) - Number.parseFloat(uptime)) * 1000;
   const inEtc = host.etc.map((name) => `/etc/${name}`).filter(isPlainPath);
   // An alias is answered with the real name, so the order identifies the units. The last ones may be missing.
-  const described = parseBlocks(FILE_PROPERTIES, host.units).slice(0, names.length).map(unitFilesOf);
-  return { atMs, kernel: kernel ? sanitiseLine(kernel, 100) : undefined, aheadMs, bootMs, inEtc, described };
+  const unitFiles = parseBlocks(FILE_PROPERTIES, host.units).slice(0, names.length).map(unitFilesOf);
+  return {
+    atMs,
+    kernel: kernel ? sanitiseLine(kernel, 100) : undefined,
+    aheadMs,
+    bootMs,
+    inEtc,
+    described: unitFiles,
+  };
 };
 
 /** Nix changes the ctime of equal files, so the time of such a path says nothing about its content. */
 export const isInNixStore = (path: string, inEtc: readonly string[]): boolean =>
   isWithin(path, '/nix/store') || (inEtc.includes('/etc/NIXOS') && isWithin(path, '/etc/systemd/system'));
 
-/** Reads the manifest of the system units among `watched`. Undefined if there are none, or without an answer. */
-export const readManifest = async (
-  shell: NodeShell,
-  watched: readonly UnitName[],
-  clock: Clock,
-  cache: HashCache = { byStamp: new Map() },
-): Promise<Manifest | undefined> => {
-  const names = watched.filter((unit) => !isUserUnit(unit));
-  if (names.length === 0) return undefined;
-  const host = await describeUnits(shell, names, clock);
-  if (host === undefined) return undefined;
-  const { atMs, kernel, aheadMs, bootMs, inEtc, described } = host;
-  const found = described.length > 0 && (await findParts(shell, described, inEtc));
-  if (!found) return undefined;
-  const { units, programStats } = found;
+/** A line of `sha256sum` has 64 digits and two spaces before the path. */
+const SUM_PATH_COLUMN = 66;
 
+/** Hashes the files, except programs that are cached or very large, and updates `cache`. Undefined without a response. */
+const readHashesAndStats = async (
+  shell: NodeShell,
+  parts: readonly ManifestPart[],
+  programStats: ReadonlyMap<string, Stat>,
+  cache: HashCache,
+) => {
   const cachedHash = (path: string) => cache.byStamp.get(programStats.get(path)?.stamp);
   const needsHash = (path: string): boolean =>
     !cachedHash(path) && (programStats.get(path)?.bytes ?? Infinity) < PROGRAM_BYTES_MAX;
-  const allParts = units.flatMap(({ parts }) => parts);
-  const files = allParts.flatMap(({ path, role }) => (role === 'program' ? [] : path));
-  const programs = allParts.flatMap(({ path, role }) => (role === 'program' ? path : []));
-  const hashed = await ask(shell, {
+  const files = parts.flatMap(({ path, role }) => (role === 'program' ? [] : path));
+  const programs = parts.flatMap(({ path, role }) => (role === 'program' ? path : []));
+  const output = await runParts(shell, {
     // The programs come last, so that only they are lost if the time runs out.
     sums: forPaths([...files, ...programs.filter(needsHash)], ['sha256sum']),
     stats: forPaths([...files, ...programs], STAT),
   });
-  if (hashed === undefined) return undefined;
-  const sums = hashed.sums.filter((line) => /^[\da-f]{64} {2}/u.test(line));
-  const hashes = new Map(sums.map((line) => [line.slice(66), line.slice(0, HASH_CHARS)]));
+  if (output === undefined) return undefined;
+  const sums = output.sums.filter((line) => /^[\da-f]{64} {2}/u.test(line));
+  const hashes = new Map(sums.map((line) => [line.slice(SUM_PATH_COLUMN), line.slice(0, HASH_CHARS)]));
   const hashOf = (path: string): string | undefined => hashes.get(path) ?? cachedHash(path);
   cache.byStamp = new Map([...programStats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
+  return { hashOf, stats: new Map([...programStats, ...statsIn(output.stats)]) };
+};
 
-  const stats = new Map([...programStats, ...statsIn(hashed.stats)]);
+/** Reads the manifest of the system units among `watchedUnits`. Undefined if there are none, or without an answer. */
+export const readManifest = async (
+  shell: NodeShell,
+  watchedUnits: readonly UnitName[],
+  clock: Clock,
+  cache: HashCache = { byStamp: new Map() },
+): Promise<Manifest | undefined> => {
+  const names = watchedUnits.filter((unit) => !isUserUnit(unit));
+  if (names.length === 0) return undefined;
+  const host = await describeUnits(shell, names, clock);
+  if (host === undefined) return undefined;
+  const { atMs, kernel, aheadMs, bootMs, inEtc, described } = host;
+  const unitParts = described.length > 0 && (await findParts(shell, described, inEtc));
+  if (!unitParts) return undefined;
+  const { units, programStats } = unitParts;
+
+  const allParts = units.flatMap(({ parts }) => parts);
+  const fileDetails = await readHashesAndStats(shell, allParts, programStats, cache);
+  if (fileDetails === undefined) return undefined;
+  const { hashOf, stats } = fileDetails;
+
   const withHashAndTime = ({ path, role }: ManifestPart, startedMs = Infinity): ManifestPart => {
     const writtenMs = stats.get(path)?.changedMs ?? Number.NaN;
     // Times are compared because only root and the owner may read /proc/PID/exe.
     const isNewer = writtenMs > bootMs + startedMs && !isInNixStore(path, inEtc);
-    const changedMs = Number.isFinite(writtenMs) && !LISTED.test(path) ? writtenMs - aheadMs : undefined;
+    const changedMs =
+      Number.isFinite(writtenMs) && !UNDATED_FOLDERS.test(path) ? writtenMs - aheadMs : undefined;
     return { path, role, hash: hashOf(path), changedMs, isNewer: isNewer || undefined };
   };
   return {
@@ -287,12 +336,16 @@ export const manifestCollector = defineCollector({
     // The unit that a rerun names does not run, so no file can be newer than its process.
     changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named'),
   maxWaitMs: 10_000,
-  againWhile: (cluster, { name: node }) =>
-    cluster.topology.services.some(
+  againWhile: (cluster, { name: node }) => {
+    const wouldFailNextStart = cluster.topology.services.some(
       ({ name }) => instanceAt(cluster, { service: name, node })?.reason?.kind === 'next-start',
-    ) ||
-    (cluster.facts.manifest.get(node)?.units.some(({ isProgramMissing }) => isProgramMissing) === true &&
-      cluster.causes.some(({ nodes }) => nodes.includes(node))),
+    );
+    const hasMissingProgram =
+      cluster.facts.manifest.get(node)?.units.some(({ isProgramMissing }) => isProgramMissing) === true;
+    return (
+      wouldFailNextStart || (hasMissingProgram && cluster.causes.some(({ nodes }) => nodes.includes(node)))
+    );
+  },
   priority: 0,
   newState: (): HashCache => ({ byStamp: new Map() }),
   read: async ({ shell, snapshot, units, clock }, cache) =>

@@ -75,11 +75,16 @@ export const createNodeFeeds = (options: NodeFeedsOptions) => {
   return {
     /** Opens all feeds whose connection is up. */
     start: (): void => {
-      for (const step of options.follow ? [openJournal, openBus] : [reportNotFollowed]) nodes.forEach(step);
+      if (options.follow) {
+        nodes.forEach(openJournal);
+        nodes.forEach(openBus);
+      } else {
+        nodes.forEach(reportNotFollowed);
+      }
     },
     /** Must be called for each new state of a node's connection. */
-    onLink: (node: NodeName, link: LinkState): void => {
-      for (const feeds of [journals, buses]) feeds.get(node)?.onLink(link);
+    onLink: (node: NodeName, state: LinkState): void => {
+      for (const feeds of [journals, buses]) feeds.get(node)?.onLink(state);
     },
     /** Must be called when a node has new units or aliases, because journalctl expands patterns only when it starts. */
     onNewUnits: (node: NodeName): void =>

@@ -1,6 +1,6 @@
 /**
  * Joins several commands into one shell line, and splits its output into named parts again. The node prints a marker
- * line before each part and one after the last, which shows that the answer is complete.
+ * line before each part and one after the last, which shows that the output is complete.
  */
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 
@@ -9,10 +9,10 @@ export type Lines = readonly string[];
 /** The commands of each part, in the order in which they run. A part that is undefined is not asked for. */
 export type Parts = Readonly<Record<string, readonly Command[] | undefined>>;
 
-/** A million empty lines fit into one answer, and would take every parser a second. */
+/** A million empty lines fit into one output, and would take every parser a second. */
 const LINES_MAX = 100_000;
 
-/** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
+/** Splits also at CRLF, which a terminal or a proxy may have inserted. An output with too many lines lacks its end. */
 export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
 
 /** The line that the node prints before the part of this name. */
@@ -27,7 +27,7 @@ export const partsLine = (parts: Parts): string =>
   );
 
 /**
- * Splits at each marker of these names, for answers whose parts repeat or may be absent. The first section has the name
+ * Splits at each marker of these names, for outputs whose parts repeat or may be absent. The first section has the name
  * '' and holds what came before any marker.
  */
 export const splitAtMarkers = (stdout: string, names: readonly string[]) => {
@@ -49,22 +49,26 @@ type ParsedParts<Name extends PropertyKey> = {
 };
 
 /**
- * Parses the output of `partsLine(asked)`. Text that login scripts print before the first marker is ignored. A marker
- * that is out of order was printed by one of the commands, so the answer counts as cut off there.
+ * Parses the output of `partsLine(commands)`. Text that login scripts print before the first marker is ignored. A marker
+ * that is out of order was printed by one of the commands, so the output counts as cut off there.
  */
-export const parseParts = <Asked extends Parts>(stdout: string, asked: Asked): ParsedParts<keyof Asked> => {
-  const expected = [...namesOf(asked), 'end'];
-  const sections = splitAtMarkers(stdout, expected);
-  const first = sections.findIndex(({ name }) => name === expected[0]);
-  const found = new Map<string, Lines>();
-  for (const { name, lines } of first === -1 ? [] : sections.slice(first)) {
-    if (name !== expected[found.size]) break;
-    found.set(name, lines);
+export const parseParts = <Commands extends Parts>(
+  stdout: string,
+  commands: Commands,
+): ParsedParts<keyof Commands> => {
+  const expectedNames = [...namesOf(commands), 'end'];
+  const sections = splitAtMarkers(stdout, expectedNames);
+  const firstIndex = sections.findIndex(({ name }) => name === expectedNames[0]);
+  const linesByName = new Map<string, Lines>();
+  for (const { name, lines } of firstIndex === -1 ? [] : sections.slice(firstIndex)) {
+    if (name !== expectedNames[linesByName.size]) break;
+    linesByName.set(name, lines);
   }
-  const parts = Object.fromEntries(Object.keys(asked).map((name) => [name, found.get(name) ?? []]));
+  const parts = Object.fromEntries(Object.keys(commands).map((name) => [name, linesByName.get(name) ?? []]));
+  const incompleteStatus = firstIndex === -1 ? 'not-run' : 'cut-off';
   return {
-    status: found.has('end') ? 'complete' : first === -1 ? 'not-run' : 'cut-off',
-    parts: parts as Record<keyof Asked, Lines>,
+    status: linesByName.has('end') ? 'complete' : incompleteStatus,
+    parts: parts as Record<keyof Commands, Lines>,
   };
 };
 

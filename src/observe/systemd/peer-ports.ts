@@ -64,6 +64,8 @@ export const closedPeerPorts = async (
   const isClosed = (endpoint: Endpoint): boolean =>
     results.has(pathOf(endpoint)) && results.get(pathOf(endpoint)) !== 'accepted';
   return new Map(
-    [...endpoints].flatMap(([id, all]) => (all[0] && all.every(isClosed) ? [[id, all[0]]] : [])),
+    [...endpoints].flatMap(([id, memberEndpoints]) =>
+      memberEndpoints[0] && memberEndpoints.every(isClosed) ? [[id, memberEndpoints[0]]] : [],
+    ),
   );
 };

@@ -20,12 +20,12 @@ import { parseSocketTable } from './sockets.ts';
 
 const TIMEOUT_MS = 5000;
 /** Each process adds three paths to the command. */
-const PROCESSES_ASKED = 200;
-const ADDRESSES_KEPT = 64;
-const ADDRESSES_KNOWN = 100_000;
-const ENDPOINTS_TRIED = 8;
+const MAX_PROCESSES = 200;
+const MAX_NODE_ADDRESSES = 64;
+const MAX_CLUSTER_ADDRESSES = 100_000;
+const MAX_SUSPECTS = 8;
 /** An endpoint that no program has tried to reach for this long is no longer tested: it may be out of use. */
-const WANTED_MS = 120_000;
+const SUSPECT_EXPIRY_MS = 120_000;
 /** The sockets are listed at least this often. */
 const SOCKETS_MS = 60_000;
 
@@ -73,7 +73,7 @@ export const PROCESSES_COMMAND = ['ps', '-e', '--sort=start_time', '-o', 'pid,un
 const CONNECT_SCRIPT = `for to; do (said=$(LC_ALL=C timeout 2 bash -c ': <>"/dev/tcp/$0"' "$to" 2>&1); echo "$to $? \${said##*: }") & done; wait`;
 
 /** Maps the exit code or error of bash to the outcome of a connection. A blackhole route gives "Invalid argument". */
-const ENDS: readonly (readonly [RegExp, Connection])[] = [
+const CONNECT_OUTCOMES: readonly (readonly [RegExp, Connection])[] = [
   [/^0\b/u, 'accepted'],
   [/^124\b/u, 'silent'],
   [/refused$/u, 'refused'],
@@ -85,12 +85,12 @@ export const tryEndpoints = async (
   shell: NodeShell,
   paths: Lines,
 ): Promise<ReadonlyMap<string, Connection> | undefined> => {
-  const ran = await shell.run(['bash', '-c', CONNECT_SCRIPT, 'bash', ...paths], { timeoutMs: TIMEOUT_MS });
-  if (!ran.ok) return undefined;
+  const result = await shell.run(['bash', '-c', CONNECT_SCRIPT, 'bash', ...paths], { timeoutMs: TIMEOUT_MS });
+  if (!result.ok) return undefined;
   return new Map(
-    pairsIn(linesOf(ran.stdout), /^(\S+) (.*)/u).flatMap(([path, result]) => {
-      const [, end] = ENDS.find(([pattern]) => pattern.test(result)) ?? [];
-      return end === undefined ? [] : [[path, end] as const];
+    pairsIn(linesOf(result.stdout), /^(\S+) (.*)/u).flatMap(([path, message]) => {
+      const [, outcome] = CONNECT_OUTCOMES.find(([pattern]) => pattern.test(message)) ?? [];
+      return outcome === undefined ? [] : [[path, outcome] as const];
     }),
   );
 };
@@ -113,19 +113,19 @@ export const openFilesIn = (lines: readonly string[]): ((pid: number) => LimitUs
   };
 };
 
-const HIDDEN = {
+const HIDDEN_PROCESSES = {
   subject: 'the processes of units',
   why: '/proc hides those of other accounts (hidepid)',
   remedy: 'add the ssh account to the group that gid= names in the mount options of /proc',
 };
 
 /** Finds the main processes that are suspended or can open no more files, in the output of `processCommands`. */
-const processFaults = (shell: NodeShell, lines: Lines, mains: ReadonlyMap<number, UnitFacts>) => {
+const processFaults = (shell: NodeShell, lines: Lines, unitsByPid: ReadonlyMap<number, UnitFacts>) => {
   const has = (file: string): boolean => lines.some((line) => line.startsWith(`/proc/${file}:`));
-  if (has('net/netstat') && !has('1/status')) shell.cannotSee(HIDDEN);
+  if (has('net/netstat') && !has('1/status')) shell.cannotSee(HIDDEN_PROCESSES);
   const states = new Map(pairsIn(lines, /^\/proc\/(\d+)\/status:State:\s+(\w)/u));
   const openFiles = openFilesIn(lines);
-  return [...mains].flatMap(([pid, { unit, invocation }]): ProcessFault[] => {
+  return [...unitsByPid].flatMap(([pid, { unit, invocation }]): ProcessFault[] => {
     if (states.get(`${pid}`) === 'T') return [{ unit, invocation, fault: 'suspended' }];
     const files = openFiles(pid);
     return files && files.used >= files.limit
@@ -141,13 +141,15 @@ const ROUND_TRIP_STEP_MS = 500;
 
 /** The round-trip time of the fastest active ssh connection, if it is slow. Another operator may be far away. */
 const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'> => {
-  const all = lines.flatMap((line) => {
-    const [rtt, idle = '0'] = [/ rtt:(\d{1,7})/u, / lastack:(\d+)/u].map(
-      (pattern) => pattern.exec(line)?.[1],
-    );
-    return rtt !== undefined && Number(idle) < TIMEOUT_MS ? [Number(rtt)] : [];
+  const roundTripsMs = lines.flatMap((line) => {
+    const rtt = / rtt:(\d{1,7})/u.exec(line)?.[1];
+    const idleMs = / lastack:(\d+)/u.exec(line)?.[1] ?? '0';
+    return rtt !== undefined && Number(idleMs) < TIMEOUT_MS ? [Number(rtt)] : [];
   });
-  const steps = all.length === 0 ? 0 : Math.floor(all.reduce((a, b) => Math.min(a, b)) / ROUND_TRIP_STEP_MS);
+  const steps =
+    roundTripsMs.length === 0
+      ? 0
+      : Math.floor(roundTripsMs.reduce((a, b) => Math.min(a, b)) / ROUND_TRIP_STEP_MS);
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
 
@@ -157,35 +159,59 @@ type State = {
   /** The `HOST/PORT` of the connections that were waiting in the last run. */
   waiting: Lines;
   /** The endpoints that the node tries itself, by `HOST/PORT`, and when a program last waited for each. */
-  readonly suspects: Map<string, Endpoint & { readonly wantedMs: number }>;
+  readonly suspects: Map<string, Endpoint & { readonly lastAttemptMs: number }>;
   /** For the host of each suspect, whether a connection to its sshd timed out, too. */
   readonly silentHosts: Map<string, boolean>;
   /** The members of this node's groups whose peer port was closed in the last run. */
   closedPeers: readonly InstanceId[];
   /** The last listing of the sockets, if it showed nothing wrong. */
-  listed?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
+  lastListing?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
     readonly atMs: number;
     readonly retries: string;
   };
   /** The oldest process of each unit, which stands in for a missing main process during these invocations. */
-  oldest?: { readonly invocations: string; readonly pids: ReadonlyMap<string, number> };
+  oldestProcesses?: { readonly invocations: string; readonly pids: ReadonlyMap<string, number> };
 };
 
 /** The running units by the pid of their main process. */
 const mainProcesses = async (shell: NodeShell, units: readonly UnitFacts[], state: State) => {
-  const running = units.filter(hasProcesses).slice(0, PROCESSES_ASKED);
-  const invocations = running.flatMap(({ mainPid, invocation }) => (mainPid ? [] : [invocation])).join();
-  if (invocations !== '' && invocations !== state.oldest?.invocations) {
-    const ran = await shell.run(PROCESSES_COMMAND);
-    const all = pairsIn(linesOf(ran.ok ? ran.stdout : ''), /^ *(\d{1,9}) (\S+)/u).toReversed();
-    if (ran.ok) state.oldest = { invocations, pids: new Map(all.map(([pid, unit]) => [unit, Number(pid)])) };
+  const runningUnits = units.filter(hasProcesses).slice(0, MAX_PROCESSES);
+  const invocations = runningUnits.flatMap(({ mainPid, invocation }) => (mainPid ? [] : [invocation])).join();
+  if (invocations !== '' && invocations !== state.oldestProcesses?.invocations) {
+    const result = await shell.run(PROCESSES_COMMAND);
+    const newestFirst = pairsIn(linesOf(result.ok ? result.stdout : ''), /^ *(\d{1,9}) (\S+)/u).toReversed();
+    if (result.ok)
+      state.oldestProcesses = {
+        invocations,
+        pids: new Map(newestFirst.map(([pid, unit]) => [unit, Number(pid)])),
+      };
   }
   return new Map(
-    running.flatMap((unit) => {
-      const pid = unit.mainPid || state.oldest?.pids.get(unit.unit);
+    runningUnits.flatMap((unit) => {
+      const pid = unit.mainPid || state.oldestProcesses?.pids.get(unit.unit);
       return pid === undefined ? [] : [[pid, unit] as const];
     }),
   );
+};
+
+/** Forgets old suspects, and adds the endpoints in the cluster to which a connection is waiting in SYN-SENT. */
+const updateSuspects = (
+  { topology, addresses }: CollectorRun,
+  state: State,
+  connecting: Lines,
+  nowMs: number,
+): void => {
+  const { suspects } = state;
+  const ports = new Set(topology.services.flatMap(portsOf));
+  for (const [path, { lastAttemptMs }] of suspects)
+    if (nowMs - lastAttemptMs > SUSPECT_EXPIRY_MS) suspects.delete(path);
+  const awaitedPeers = parseSocketTable(connecting)
+    .flatMap(({ peer, detail }) => (peer && RETRIED.test(detail('timer') ?? '') ? peer : []))
+    .filter(({ host, port }) => isIP(host) !== 0 && addresses?.has(host) && ports.has(port));
+  state.waiting = awaitedPeers.map(pathOf);
+  for (const peer of awaitedPeers)
+    if (suspects.size < MAX_SUSPECTS || suspects.has(pathOf(peer)))
+      suspects.set(pathOf(peer), { ...peer, lastAttemptMs: nowMs });
 };
 
 /**
@@ -193,34 +219,22 @@ const mainProcesses = async (shell: NodeShell, units: readonly UnitFacts[], stat
  * be ordinary packet loss, so the node tests the endpoint in each run until it answers. If the node may not run that
  * test, an endpoint counts as unanswered when a connection to it is waiting in two runs in a row.
  */
-const findUnanswered = async (
-  { shell, topology, addresses }: CollectorRun,
-  state: State,
-  connecting: Lines,
-  nowMs: number,
-) => {
+const findUnresponsive = async (run: CollectorRun, state: State, connecting: Lines, nowMs: number) => {
+  const { shell } = run;
   const { suspects, silentHosts, waiting: waitingBefore } = state;
-  const ports = new Set(topology.services.flatMap(portsOf));
-  for (const [path, { wantedMs }] of suspects) if (nowMs - wantedMs > WANTED_MS) suspects.delete(path);
-  const waiting = parseSocketTable(connecting)
-    .flatMap(({ peer, detail }) => (peer && RETRIED.test(detail('timer') ?? '') ? peer : []))
-    .filter(({ host, port }) => isIP(host) !== 0 && addresses?.has(host) && ports.has(port));
-  state.waiting = waiting.map(pathOf);
-  for (const peer of waiting)
-    if (suspects.size < ENDPOINTS_TRIED || suspects.has(pathOf(peer)))
-      suspects.set(pathOf(peer), { ...peer, wantedMs: nowMs });
+  updateSuspects(run, state, connecting, nowMs);
   const hosts = new Set([...suspects.values()].map(({ host }) => host));
   for (const host of silentHosts.keys()) if (!hosts.has(host)) silentHosts.delete(host);
   if (suspects.size === 0) return [];
   // The sshd of a host is tried only once, because it logs each connection.
   const newHosts = [...hosts.difference(silentHosts)];
   const sshOf = (host: string): string => pathOf({ host, port: SSH_PORT });
-  const ends = await tryEndpoints(shell, [...suspects.keys(), ...newHosts.map(sshOf)]);
-  if (ends === undefined) return undefined;
-  for (const host of newHosts) silentHosts.set(host, ends.get(sshOf(host)) === 'silent');
+  const outcomes = await tryEndpoints(shell, [...suspects.keys(), ...newHosts.map(sshOf)]);
+  if (outcomes === undefined) return undefined;
+  for (const host of newHosts) silentHosts.set(host, outcomes.get(sshOf(host)) === 'silent');
   const isSilent = (path: string): boolean =>
-    ends.size > 0
-      ? ends.get(path) === 'silent'
+    outcomes.size > 0
+      ? outcomes.get(path) === 'silent'
       : state.waiting.includes(path) && waitingBefore.includes(path);
   for (const path of suspects.keys()) if (!isSilent(path)) suspects.delete(path);
   return [...suspects.values()].map(({ host, port }) => ({
@@ -234,50 +248,48 @@ const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats 
   const { shell, snapshot, cluster, addresses: clusterAddresses } = run;
   if (snapshot === undefined) return undefined;
   const nowMs = run.clock.monotonic();
-  const mains = await mainProcesses(shell, snapshot.units, state);
-  const asked = processStatsParts([...mains.keys()]);
+  const unitsByPid = await mainProcesses(shell, snapshot.units, state);
+  const commands = processStatsParts([...unitsByPid.keys()]);
   // An address from which another node gets no answer may have moved here.
-  const hasUnanswered = [...(cluster?.facts.processStats.values() ?? [])].some(
-    (one) => one.unanswered.length > 0,
+  const hasUnresponsive = [...(cluster?.facts.processStats.values() ?? [])].some(
+    (stats) => stats.unanswered.length > 0,
   );
   // The sockets are listed again only for a reason: the kernel has counted a retry, or the answer was slow.
-  const { listed } = state;
-  if (listed !== undefined && !hasUnanswered && nowMs - listed.atMs < SOCKETS_MS) {
-    const { status, parts, ran } = await shell.parts({ processes: asked.processes }, { isShared: true });
+  const { lastListing } = state;
+  if (lastListing !== undefined && !hasUnresponsive && nowMs - lastListing.atMs < SOCKETS_MS) {
+    const { status, parts, ran } = await shell.parts({ processes: commands.processes }, { isShared: true });
     if (status !== 'complete') return undefined;
-    state.hasRetried = retriesIn(parts.processes) !== listed.retries;
+    state.hasRetried = retriesIn(parts.processes) !== lastListing.retries;
     if (ran.durationMs < ROUND_TRIP_STEP_MS && !state.hasRetried)
       return {
-        processes: processFaults(shell, parts.processes, mains),
-        addresses: listed.addresses,
-        sshClient: listed.sshClient,
+        processes: processFaults(shell, parts.processes, unitsByPid),
+        addresses: lastListing.addresses,
+        sshClient: lastListing.sshClient,
         unanswered: [],
       };
   }
-  state.listed = undefined;
-  const { status, parts } = await shell.parts(asked, { isShared: true });
+  state.lastListing = undefined;
+  const { status, parts } = await shell.parts(commands, { isShared: true });
   if (status !== 'complete') return undefined;
   const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
-    .slice(0, ADDRESSES_KEPT)
+    .slice(0, MAX_NODE_ADDRESSES)
     .map(([address]) => address);
-  if (clusterAddresses && clusterAddresses.size < ADDRESSES_KNOWN)
+  if (clusterAddresses && clusterAddresses.size < MAX_CLUSTER_ADDRESSES)
     for (const address of addresses) clusterAddresses.add(address);
-  const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
+  const unanswered = await findUnresponsive(run, state, parts.connecting, nowMs);
   if (unanswered === undefined) return undefined;
   const sshClient = sshClientIn(parts.client);
-  const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
-  if (
-    retries !== undefined &&
-    state.waiting.length + unanswered.length === 0 &&
-    slow.roundTripMs === undefined
-  )
-    state.listed = { atMs: nowMs, retries, addresses, sshClient };
+  const [retries, slowRoundTrip] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
+  const isNetworkHealthy =
+    state.waiting.length === 0 && unanswered.length === 0 && slowRoundTrip.roundTripMs === undefined;
+  if (retries !== undefined && isNetworkHealthy)
+    state.lastListing = { atMs: nowMs, retries, addresses, sshClient };
   return {
-    processes: processFaults(shell, parts.processes, mains),
+    processes: processFaults(shell, parts.processes, unitsByPid),
     addresses,
     sshClient,
     unanswered,
-    ...slow,
+    ...slowRoundTrip,
   };
 };
 
@@ -290,7 +302,7 @@ export const processStatsCollector = defineCollector({
   isSignOfLife: true,
   dueAt: ['plan', 'send'],
   isNeededBy: ({ changes }) => interruptedUnits(changes).length > 0,
-  isDue: (_, before) => before === undefined,
+  isDue: (_, previous) => previous === undefined,
   limits: { timeoutMs: TIMEOUT_MS },
   newState: (): State => ({ waiting: [], suspects: new Map(), silentHosts: new Map(), closedPeers: [] }),
   read: async (run, state) => {
@@ -298,9 +310,9 @@ export const processStatsCollector = defineCollector({
     const stats = await readStats(run, state);
     if (stats === undefined || cluster === undefined) return stats;
     const peers = [...state.closedPeers, ...peersOf(cluster, plans)];
-    const closed = await closedPeerPorts(cluster, peers, (paths) => tryEndpoints(shell, paths));
-    if (closed === undefined) return undefined;
-    state.closedPeers = [...closed.keys()];
-    return { ...stats, unanswered: [...stats.unanswered, ...closed.values()] };
+    const closedPorts = await closedPeerPorts(cluster, peers, (paths) => tryEndpoints(shell, paths));
+    if (closedPorts === undefined) return undefined;
+    state.closedPeers = [...closedPorts.keys()];
+    return { ...stats, unanswered: [...stats.unanswered, ...closedPorts.values()] };
   },
 });

@@ -143,11 +143,12 @@ export const showUnits = async <Table extends PropertyTable>(
   if (units.length === 0) return { found: new Map() };
   if (!units.some(isUserUnit)) {
     // The marker ends any unfinished line that a login script has printed.
-    const ran = await shell.run(remoteSequence([['echo', marker('begin')], showCommand(table, units)]));
-    if (!ran.ok || ran.truncated) return { found: new Map(), failure: ran.ok ? CUT_SHORT : ran.failure };
-    const blocks = parseBlocks(table, linesOf(ran.stdout));
+    const result = await shell.run(remoteSequence([['echo', marker('begin')], showCommand(table, units)]));
+    if (!result.ok || result.truncated)
+      return { found: new Map(), failure: result.ok ? CUT_SHORT : result.failure };
+    const blocks = parseBlocks(table, linesOf(result.stdout));
     // An alias is answered with the real name, so only the order shows which block belongs to which unit.
-    if (ran.exitCode === 0 && blocks.length === units.length) return { found: byName(blocks) };
+    if (result.exitCode === 0 && blocks.length === units.length) return { found: byName(blocks) };
   }
   // systemctl stops at a unit whose command line is not UTF-8, so each unit now gets a command of its own.
   const environment = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];

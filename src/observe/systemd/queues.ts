@@ -16,7 +16,7 @@ export const QUEUES_COMMAND = ['ss', '-H', '-n', '-l', '-t', '-x', '-e'];
 /** A busy server has a queue for brief moments. A queue counts as persistent if it is never empty for this long, ms. */
 const PERSISTENT_MS = { console: 6000, once: 3000 };
 const RESAMPLE_MS = 1000;
-const KEPT = 16;
+const MAX_QUEUES = 16;
 
 type Queue = Omit<AcceptQueue, 'sinceMs'>;
 
@@ -38,12 +38,12 @@ export const parseQueues = (lines: Lines, units: readonly UnitName[]): readonly 
     .flatMap(({ unit = '', ...queue }) =>
       queue.length > 0 && units.includes(unit) ? { unit, ...queue } : [],
     )
-    .slice(0, KEPT);
+    .slice(0, MAX_QUEUES);
 };
 
 /**
- * Leaves out the queues that hold only discovery's test of a port. A port with a check is expected to accept
- * connections, so there even plasmatop's own show that the service hangs.
+ * Leaves out the queues that hold only the connections with which discovery has tested a port. A port with a health
+ * check is expected to accept connections, so there any waiting connection shows that the service hangs.
  */
 const withoutProbes = async (queues: readonly Queue[], { shell, topology, node }: CollectorRun) => {
   const isUnchecked = ({ unit, socket }: Queue): boolean =>
@@ -60,27 +60,29 @@ export const queuesCollector = defineCollector({
   sees: { subject: 'accept queues', hides: 'faults' },
   everyMs: 5000,
   // A request that hangs is not logged, so where real requests arrive, a queue is the first sign of a stall.
-  maySlowDown: (since, cluster) =>
-    since.size === 0 && ![...(cluster?.facts.traffic.values() ?? [])].flat().some((one) => one.perSecond > 0),
+  maySlowDown: (nonEmptySince, cluster) => {
+    const traffic = [...(cluster?.facts.traffic.values() ?? [])].flat();
+    return nonEmptySince.size === 0 && !traffic.some(({ perSecond }) => perSecond > 0);
+  },
   limits: { isShared: true },
   keepsState: true,
   /** By socket: since when its queue has never been seen empty. */
   newState: () => new Map<string, number>(),
-  read: async (run, since) => {
+  read: async (run, nonEmptySince) => {
     const { shell, snapshot, clock, isOnce } = run;
     const units = snapshot?.units.map(({ unit }) => unit) ?? [];
-    const leastMs = isOnce ? PERSISTENT_MS.once : PERSISTENT_MS.console;
+    const minDurationMs = isOnce ? PERSISTENT_MS.once : PERSISTENT_MS.console;
     while (units.length > 0 && !shell.signal.aborted) {
       const lines = await shell.lines(QUEUES_COMMAND);
       const nowMs = clock.now();
       const queues = (await withoutProbes(parseQueues(lines ?? [], units), run)).map((queue) => ({
         ...queue,
-        sinceMs: Math.min(nowMs, since.get(queue.socket) ?? nowMs),
+        sinceMs: Math.min(nowMs, nonEmptySince.get(queue.socket) ?? nowMs),
       }));
-      since.clear();
-      for (const { socket, sinceMs } of queues) since.set(socket, sinceMs);
-      const persistent = queues.filter(({ sinceMs }) => nowMs - sinceMs >= leastMs);
-      if (persistent.length > 0 || queues.length === 0) return persistent;
+      nonEmptySince.clear();
+      for (const { socket, sinceMs } of queues) nonEmptySince.set(socket, sinceMs);
+      const persistentQueues = queues.filter(({ sinceMs }) => nowMs - sinceMs >= minDurationMs);
+      if (persistentQueues.length > 0 || queues.length === 0) return persistentQueues;
       await pause(RESAMPLE_MS, shell.signal);
     }
     return undefined;

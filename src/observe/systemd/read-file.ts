@@ -14,14 +14,14 @@ export type FileText = { readonly text: string } | { readonly problem: string };
 
 /** Runs a command that prints text. `okCode` is an exit code that counts as success in addition to 0. Never rejects. */
 export const readText = async (shell: NodeShell, command: Command, okCode = 0): Promise<FileText> => {
-  const ran = await shell.run(command, { maxBytes: BYTES_MAX, isShared: false });
-  if (!ran.ok) return { problem: ran.failure.detail };
-  if (ran.exitCode !== 0 && ran.exitCode !== okCode)
-    return { problem: sanitiseLine(ran.stderr) || 'it could not be read' };
-  if (ran.truncated) return { problem: 'it is too large to show' };
-  return ran.stdout.includes('\0')
+  const result = await shell.run(command, { maxBytes: BYTES_MAX, isShared: false });
+  if (!result.ok) return { problem: result.failure.detail };
+  if (result.exitCode !== 0 && result.exitCode !== okCode)
+    return { problem: sanitiseLine(result.stderr) || 'it could not be read' };
+  if (result.truncated) return { problem: 'it is too large to show' };
+  return result.stdout.includes('\0')
     ? { problem: 'it is not a text file' }
-    : { text: sanitiseBlock(ran.stdout, 2 * BYTES_MAX) };
+    : { text: sanitiseBlock(result.stdout, 2 * BYTES_MAX) };
 };
 
 /** Reads a file of at most 128 KiB. Never rejects. */

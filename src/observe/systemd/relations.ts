@@ -4,9 +4,9 @@ import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import { defineCollector } from './collector.ts';
 import { positive, raw, showUnits, spanMs } from './properties.ts';
 
-/** The table of properties. Dependency lists are reduced to the `known` units. */
-const tableFor = (known: ReadonlySet<string>) => {
-  const knownUnits = (value = '') => value.split(' ').filter((name) => known.has(name));
+/** The table of properties. Dependency lists are reduced to the `knownNames` units. */
+const tableFor = (knownNames: ReadonlySet<string>) => {
+  const knownUnits = (value = '') => value.split(' ').filter((name) => knownNames.has(name));
   return {
     loadState: ['LoadState', raw],
     requires: ['Requires', knownUnits],
@@ -27,12 +27,12 @@ export const relationsCollector = defineCollector({
   read: async ({ shell, units, topology: { services, firstBoot, bootTargets } }) => {
     const systemUnits = units.filter((unit) => !isUserUnit(unit));
     const bootUnits = [...firstBoot.steps, ...bootTargets].map(({ unit }) => unit);
-    const known = new Set([...services.flatMap(unitNames), ...bootUnits, ...systemUnits]);
-    const { found } = await showUnits(shell, tableFor(known), systemUnits);
+    const knownNames = new Set([...services.flatMap(unitNames), ...bootUnits, ...systemUnits]);
+    const { found } = await showUnits(shell, tableFor(knownNames), systemUnits);
     if (found.size === 0 && systemUnits.length > 0) return undefined;
     return [...found].flatMap(([unit, { id, loadState, withinMs, starts, ...lists }]): UnitRelations | [] => {
       const startLimit = withinMs && starts ? { starts, withinMs } : undefined;
-      return loadState === 'loaded' && known.has(id) ? { unit, startLimit, ...lists } : [];
+      return loadState === 'loaded' && knownNames.has(id) ? { unit, startLimit, ...lists } : [];
     });
   },
 });

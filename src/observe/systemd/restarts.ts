@@ -16,11 +16,14 @@ import type { NodeShell } from './shell.ts';
 import { BOOT_MATCHES, JOURNALD } from './unit-changes.ts';
 
 /** The message ids of "Started …" and "Scheduled restart job …". */
-const STARTS = ['MESSAGE_ID=39f53479d3a045ac8e11786248231fbf', 'MESSAGE_ID=5eb03494b6584870a536b337290809b3'];
+const START_MESSAGES = [
+  'MESSAGE_ID=39f53479d3a045ac8e11786248231fbf',
+  'MESSAGE_ID=5eb03494b6584870a536b337290809b3',
+];
 const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo: false };
 /** The start jobs of all units. */
 const JOBS_QUERY = { fields: ['_PID', 'UNIT'], matches: ['_PID=1', 'JOB_TYPE=start'], lines: 1000 };
-/** The equivalent of `APART_MS` for boots, which may take a server minutes each. */
+/** A longer gap between two boots ends their series, ms. A server may need minutes for each boot. */
 const BOOTS_APART_MS = 900_000;
 /** A unit that restarts another one has started at most this long before the restart is complete, ms. */
 const LEAD_MS = 10_000;
@@ -43,7 +46,7 @@ const readRestarts = async (
   units: readonly UnitName[],
   { atMs, monotonicMs }: NodeUnits,
 ) => {
-  const matches = ['_PID=1', ...STARTS, ...units.map((unit) => `UNIT=${unit}`), '+', ...BOOT_MATCHES];
+  const matches = ['_PID=1', ...START_MESSAGES, ...units.map((unit) => `UNIT=${unit}`), '+', ...BOOT_MATCHES];
   const records = (units.length > 0 && (await queryJournal(shell, { ...QUERY, matches }))) || [];
   const entries = entriesOf(records, new Set([...units, JOURNALD]));
   // The node's wall clock may be wrong. The newest entry is of this boot, and has the monotonic time, too.
@@ -55,18 +58,24 @@ const readRestarts = async (
   const times = new Map(units.map((key): [string, number[]] => [key, []]));
   const bootTimes: number[] = [];
   /** The units whose next start is automatic, after a boot or a crash, and so does not count as a restart. */
-  let expected = new Set<string>();
+  let automaticStarts = new Set<string>();
   for (const [index, { line, boot, monotonicUs = 0 }] of [...entries.entries()].toReversed()) {
-    const ourMs = Math.round(
+    const consoleTimeMs = Math.round(
       boot === thisBoot ? newestMs - (newestUs - monotonicUs) / 1000 : line.atMs - aheadMs,
     );
-    const isEarly = monotonicUs / 1000 < BOOT_MS;
-    if (boot !== entries[index + 1]?.boot && (line.unit === JOURNALD || isEarly)) {
-      bootTimes.push(ourMs);
-      expected = new Set(units);
+    const isDuringBoot = monotonicUs / 1000 < BOOT_MS;
+    const isFirstOfBoot = boot !== entries[index + 1]?.boot;
+    if (isFirstOfBoot && (line.unit === JOURNALD || isDuringBoot)) {
+      bootTimes.push(consoleTimeMs);
+      automaticStarts = new Set(units);
     }
-    if (!line.text.startsWith('Started ')) expected.add(line.unit);
-    else if (!expected.delete(line.unit) && !isEarly) times.get(line.unit)?.push(ourMs);
+    if (line.text.startsWith('Started ')) {
+      const wasAutomatic = automaticStarts.delete(line.unit);
+      if (!wasAutomatic && !isDuringBoot) times.get(line.unit)?.push(consoleTimeMs);
+    } else {
+      // systemd has scheduled a restart after a crash.
+      automaticStarts.add(line.unit);
+    }
   }
   return { times, bootTimes, aheadMs };
 };
@@ -75,18 +84,20 @@ const readRestarts = async (
  * Finds a service that started shortly before each of these restarts of `unit`, such as a watchdog. If several did, the
  * one that starts least often wins. `times` are by the node's wall clock, and `withinMs` reaches back to the first.
  */
-const startedBefore = async (
+const findRestarter = async (
   shell: NodeShell,
   unit: UnitName,
   times: readonly number[],
   withinMs: number,
 ) => {
   const jobs = (await queryJournal(shell, { ...JOBS_QUERY, withinMs: withinMs + LEAD_MS })) ?? [];
-  const [found] = [...Map.groupBy(jobs, ({ fields }) => (typeof fields.UNIT === 'string' ? fields.UNIT : ''))]
+  const [rarestStarter] = [
+    ...Map.groupBy(jobs, ({ fields }) => (typeof fields.UNIT === 'string' ? fields.UNIT : '')),
+  ]
     .filter(([name]) => name !== unit && /^(?!user[-@]|systemd-).*\.service$/u.test(name))
     .filter(([, starts]) => times.every((ms) => starts.some(({ atMs }) => atMs < ms && ms - atMs < LEAD_MS)))
     .toSorted(([, a], [, b]) => a.length - b.length);
-  return found && sanitiseLine(found[0], 80);
+  return rarestStarter && sanitiseLine(rarestStarter[0], 80);
 };
 
 const isDuring = (ms: number, { fromMs, toMs }: OwnAction): boolean =>
@@ -111,69 +122,72 @@ const withBoot = (boots: Recurrence | undefined, atMs: number): Recurrence =>
  */
 const countBoots = async (
   { atMs, bootId }: NodeUnits,
-  known: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: Recurrence },
-  inJournal: readonly number[],
+  previous: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: Recurrence },
+  journalBootTimes: readonly number[],
   actionsSince: (ms: number) => Promise<readonly OwnAction[]>,
 ) => {
-  const { boots, bootSeenMs = atMs } = known;
-  if (known.bootSeenMs !== undefined && known.bootId !== bootId) {
+  const { boots, bootSeenMs = atMs } = previous;
+  if (previous.bootSeenMs !== undefined && previous.bootId !== bootId) {
     const isRequested = isRequestedBoot(await actionsSince(atMs - BOOTS_APART_MS), atMs, bootSeenMs);
     return { bootSeenMs: atMs, boots: isRequested ? boots : withBoot(boots, atMs) };
   }
-  const [firstMs] = inJournal;
+  const [firstMs] = journalBootTimes;
   if (boots !== undefined || firstMs === undefined) return { bootSeenMs, boots };
   const actions = await actionsSince(firstMs - BOOTS_APART_MS);
-  const unrequested = inJournal.filter((ms, index) => !isRequestedBoot(actions, ms, inJournal[index - 1]));
-  return { bootSeenMs, boots: unrequested.reduce<Recurrence | undefined>(withBoot, undefined) };
+  const unrequestedTimes = journalBootTimes.filter(
+    (ms, index) => !isRequestedBoot(actions, ms, journalBootTimes[index - 1]),
+  );
+  return { bootSeenMs, boots: unrequestedTimes.reduce<Recurrence | undefined>(withBoot, undefined) };
 };
 
 export const restartsCollector = defineCollector({
   name: 'restarts',
   sees: { subject: 'earlier restarts' },
-  isDue: (now, before) =>
-    now.units.some(({ unit, activeEnterMs, restarts: automatic = 0 }) => {
-      const known = before?.units.find((one) => one.unit === unit);
-      return activeEnterMs !== known?.activeEnterMs && automatic <= (known?.restarts ?? Infinity);
+  // The collector runs when a unit has started, unless systemd has counted that as an automatic restart.
+  isDue: (current, previous) =>
+    current.units.some(({ unit, activeEnterMs, restarts: automaticRestarts = 0 }) => {
+      const previousUnit = previous?.units.find((facts) => facts.unit === unit);
+      return (
+        activeEnterMs !== previousUnit?.activeEnterMs &&
+        automaticRestarts <= (previousUnit?.restarts ?? Infinity)
+      );
     }),
   read: async ({ shell, node, snapshot, cluster, clock, ownActions }) => {
     if (snapshot === undefined) return undefined;
     const { bootId, monotonicMs } = snapshot;
     const uptimeMs = monotonicMs ?? Math.max(...snapshot.units.map(({ stateChangeMs = 0 }) => stateChangeMs));
-    const recent = snapshot.units.filter(
+    const recentlyStarted = snapshot.units.filter(
       ({ activeEnterMs = -Infinity }) => uptimeMs - activeEnterMs < APART_MS,
     );
     const { times, bootTimes, aheadMs } = await readRestarts(
       shell,
-      recent.map(({ id, unit }) => id ?? unit),
+      recentlyStarted.map(({ id, unit }) => id ?? unit),
       snapshot,
     );
 
     const actionsSince = async (ms: number) => (await ownActions?.(node.name, ms)) ?? [];
     const series = new Map<string, RestartSeries>();
-    for (const [key, all] of times) {
-      const { unit } = asWatched(snapshot, { unit: key });
-      const mayRecur = all.length >= EPISODES_TO_RECUR;
-      const consoleActions = mayRecur ? await actionsSince(all[0] ?? 0) : [];
-      const unrequested = all.filter(
+    for (const [realName, restartTimes] of times) {
+      const { unit } = asWatched(snapshot, { unit: realName });
+      const mayRecur = restartTimes.length >= EPISODES_TO_RECUR;
+      const consoleActions = mayRecur ? await actionsSince(restartTimes[0] ?? 0) : [];
+      const unrequestedTimes = restartTimes.filter(
         (ms) => !consoleActions.some((action) => action.units.includes(unit) && isDuring(ms, action)),
       );
-      const latest = latestSeries(unrequested);
-      const last = latest.slice(-EPISODES_TO_RECUR);
-      const after =
-        mayRecur && last.length === EPISODES_TO_RECUR
-          ? await startedBefore(
-              shell,
-              key,
-              last.map((ms) => ms + aheadMs),
-              clock.now() - (last[0] ?? 0),
-            )
-          : undefined;
-      if (latest.length > 0) series.set(unit, { ...recurrenceOf(latest), ...(after && { after }) });
+      const seriesTimes = latestSeries(unrequestedTimes);
+      const lastTimes = seriesTimes.slice(-EPISODES_TO_RECUR);
+      const nodeTimes = lastTimes.map((ms) => ms + aheadMs);
+      const isRecurring = mayRecur && lastTimes.length === EPISODES_TO_RECUR;
+      const restarter = isRecurring
+        ? await findRestarter(shell, realName, nodeTimes, clock.now() - (lastTimes[0] ?? 0))
+        : undefined;
+      if (seriesTimes.length > 0)
+        series.set(unit, { ...recurrenceOf(seriesTimes), ...(restarter && { after: restarter }) });
     }
 
-    const known = cluster?.facts.restarts.get(node.name);
-    const before = { ...known, boots: known?.series.get(BOOTS) };
-    const { boots, bootSeenMs } = await countBoots(snapshot, before, bootTimes, actionsSince);
+    const previousFacts = cluster?.facts.restarts.get(node.name);
+    const previous = { ...previousFacts, boots: previousFacts?.series.get(BOOTS) };
+    const { boots, bootSeenMs } = await countBoots(snapshot, previous, bootTimes, actionsSince);
     if (boots !== undefined) series.set(BOOTS, boots);
     return { bootId, bootSeenMs, series };
   },

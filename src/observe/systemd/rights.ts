@@ -11,15 +11,15 @@ import { defineCollector } from './collector.ts';
 import { type Command, marker, parseParts } from './parts.ts';
 import type { NodeShell } from './shell.ts';
 
-const MISSING = /sudo.{0,200}not found/iu;
+const SUDO_NOT_FOUND = /sudo.{0,200}not found/iu;
 /** A warning that does not keep sudo from working. */
-const HARMLESS = /^sudo: unable to resolve host /iu;
+const HARMLESS_WARNING = /^sudo: unable to resolve host /iu;
 /** sudo prints a warning about a rule that it cannot parse, and answers by the remaining rules. */
 const SKIPS_RULE = /^\/etc\/sudoers[^\s:]{0,200}:\d+:\d+: /mu;
 
 /** Prints the path of systemctl and the version of sudo. `command` runs in sh, because csh lacks it. */
 const PROGRAMS_LINE = remoteCommand(['sh', '-c', 'command -v systemctl; sudo --version 2>&1']);
-const PATH = /^(?:\/[\w.+-]{1,100}){1,10}\/systemctl$/mu;
+const SYSTEMCTL_PATH = /^(?:\/[\w.+-]{1,100}){1,10}\/systemctl$/mu;
 
 /** The commands that sudo allows, by `rightsKey`, and the path of systemctl that its rules must contain. */
 export type SudoRights = Omit<Extract<NodeRights, { readonly by: 'sudo' }>, 'by' | 'atMs'>;
@@ -36,40 +36,53 @@ export const rightsLine = (commands: readonly Command[]): string =>
     )
     .join('; ');
 
-const ANSWER = /^plasmatop:(may|not) (\d{1,4})$/u;
+const DECISION_LINE = /^plasmatop:(may|not) (\d{1,4})$/u;
 
 /** Parses the output of `rightsLine(commands)`; commands without an answer are missing from the result. */
 export const parseRights = (stdout: string, commands: readonly Command[]): ReadonlyMap<string, boolean> => {
-  const found = new Map<string, boolean>();
+  const isAllowedByKey = new Map<string, boolean>();
   for (const line of stdout.split('\n')) {
-    const [, answer, index] = ANSWER.exec(line) ?? [];
+    const [, decision, index] = DECISION_LINE.exec(line) ?? [];
     const command = index === undefined ? undefined : commands[Number(index)];
-    if (command !== undefined) found.set(rightsKey(command), answer === 'may');
+    if (command !== undefined) isAllowedByKey.set(rightsKey(command), decision === 'may');
   }
-  return found;
+  return isAllowedByKey;
+};
+
+/** Undefined for the ordinary sudo. */
+const sudoVariantOf = (stdout: string, errorLines: readonly string[]): SudoRights['program'] => {
+  if (errorLines.some((line) => SUDO_NOT_FOUND.test(line))) return 'missing';
+  return /^sudo-rs \d/mu.test(stdout) ? 'sudo-rs' : undefined;
 };
 
 /** Asks sudo about these commands; undefined without a valid answer. With `allowsNothing`, sudo refuses any command. */
-const askSudo = async (
+const querySudo = async (
   shell: NodeShell,
   commands: readonly Command[],
 ): Promise<(SudoRights & { readonly allowsNothing: boolean }) | undefined> => {
   if (commands.length === 0) return { may: new Map(), allowsNothing: false };
-  const ran = await shell.run(`${rightsLine(commands)}; ${PROGRAMS_LINE}`);
-  if (!ran.ok || ran.truncated) return undefined;
-  const may = parseRights(ran.stdout, commands);
-  const lines = ran.stderr.split('\n').filter((line) => line.trim() !== '' && !HARMLESS.test(line));
+  const result = await shell.run(`${rightsLine(commands)}; ${PROGRAMS_LINE}`);
+  if (!result.ok || result.truncated) return undefined;
+  const may = parseRights(result.stdout, commands);
+  const errorLines = result.stderr
+    .split('\n')
+    .filter((line) => line.trim() !== '' && !HARMLESS_WARNING.test(line));
   // sudo needs a password even for `-l`, is missing, or does not know the account: then nothing is allowed.
-  const allowsNothing = lines.some((line) => refusesAll(line) || MISSING.test(line));
+  const allowsNothing = errorLines.some((line) => refusesAll(line) || SUDO_NOT_FOUND.test(line));
   // A broken sudo refuses everything and prints an error; that is not an answer.
-  const isBroken = !allowsNothing && !SKIPS_RULE.test(ran.stderr) && !lines.every(isSudoRefusal);
-  const isMissing = lines.some((line) => MISSING.test(line));
-  const program = isMissing ? 'missing' : /^sudo-rs \d/mu.test(ran.stdout) ? 'sudo-rs' : undefined;
-  const id = NEEDS_TTY.test(ran.stderr) && (await shell.run(['id', '-un']));
-  const tty = id && { needsTty: { account: id.ok ? /^[\w.-]{1,64}$/mu.exec(id.stdout)?.[0] : undefined } };
-  return may.size < commands.length || (isBroken && [...may.values()].includes(false))
-    ? undefined
-    : { may, allowsNothing, systemctl: PATH.exec(ran.stdout)?.[0], program, ...tty };
+  const isBroken = !allowsNothing && !SKIPS_RULE.test(result.stderr) && !errorLines.every(isSudoRefusal);
+  const program = sudoVariantOf(result.stdout, errorLines);
+  const idResult = NEEDS_TTY.test(result.stderr) ? await shell.run(['id', '-un']) : undefined;
+  const account = idResult?.ok ? /^[\w.-]{1,64}$/mu.exec(idResult.stdout)?.[0] : undefined;
+  const isIncomplete = may.size < commands.length;
+  if (isIncomplete || (isBroken && [...may.values()].includes(false))) return undefined;
+  return {
+    may,
+    allowsNothing,
+    systemctl: SYSTEMCTL_PATH.exec(result.stdout)?.[0],
+    program,
+    ...(idResult && { needsTty: { account } }),
+  };
 };
 
 /**
@@ -82,12 +95,14 @@ export const askRights = async (
   units: readonly UnitName[],
 ): Promise<SudoRights | undefined> => {
   const forAnyUnit = ASKED_VERBS.map((verb) => rightsCommand(verb, ANY_UNIT));
-  const first = await askSudo(shell, forAnyUnit);
-  if (first === undefined) return undefined;
-  const { may, allowsNothing, ...host } = first;
-  if (allowsNothing) return { may, ...host };
-  const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true);
-  const commands = refused.flatMap((verb) =>
+  const generalRights = await querySudo(shell, forAnyUnit);
+  if (generalRights === undefined) return undefined;
+  const { may, allowsNothing, ...sudoDetails } = generalRights;
+  if (allowsNothing) return { may, ...sudoDetails };
+  const refusedVerbs = ASKED_VERBS.filter(
+    (verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true,
+  );
+  const commands = refusedVerbs.flatMap((verb) =>
     verbs[verb].targets.every((kind) => kind === 'node')
       ? [rightsCommand(verb, topology.firstBoot.ready.unit)]
       : units
@@ -97,19 +112,27 @@ export const askRights = async (
           )
           .map((unit) => rightsCommand(verb, unit)),
   );
-  const perUnit = await askSudo(shell, commands);
-  return perUnit && { may: new Map([...may, ...perUnit.may]), ...host };
+  const perUnit = await querySudo(shell, commands);
+  return perUnit && { may: new Map([...may, ...perUnit.may]), ...sudoDetails };
 };
 
 /** The polkit action for start, stop, restart and reset-failed alike; systemd passes the unit as a detail. */
-const ACTION = 'org.freedesktop.systemd1.manage-units';
+const POLKIT_ACTION = 'org.freedesktop.systemd1.manage-units';
 
 /**
  * A process may ask polkit about itself without rights, but only root may pass details, so the unit cannot be named.
  * pkcheck does not prompt here.
  */
-const CHECK = `exec pkcheck --action-id ${ACTION} --process "$$"`;
-const NAMES = ['busctl', '--system', '--no-pager', '--no-legend', '--acquired', '--activatable', 'list'];
+const POLKIT_CHECK = `exec pkcheck --action-id ${POLKIT_ACTION} --process "$$"`;
+const LIST_BUS_NAMES = [
+  'busctl',
+  '--system',
+  '--no-pager',
+  '--no-legend',
+  '--acquired',
+  '--activatable',
+  'list',
+];
 
 const echo = (name: string): string => `echo ${marker(name)}`;
 
@@ -118,9 +141,9 @@ export const ACCOUNT_LINE = [
   echo('uid'),
   'id -u',
   echo('polkit'),
-  `${remoteCommand(['sh', '-c', CHECK])} >/dev/null 2>&1 && ${echo('may')}`,
+  `${remoteCommand(['sh', '-c', POLKIT_CHECK])} >/dev/null 2>&1 && ${echo('may')}`,
   echo('bus'),
-  `${remoteCommand(NAMES)} 2>/dev/null && ${echo('end')}`,
+  `${remoteCommand(LIST_BUS_NAMES)} 2>/dev/null && ${echo('end')}`,
 ].join('; ');
 
 const POLKIT_NAME = /^org\.freedesktop\.PolicyKit1(?:\s|$)/u;
@@ -150,8 +173,8 @@ export const rightsCollector = defineCollector({
     const atMs = clock.now();
     const unknown = { by: 'unknown', atMs } as const;
     if (!sudo) {
-      const ran = await shell.run(ACCOUNT_LINE);
-      const privilege = ran.ok && !ran.truncated && parseAccount(ran.stdout);
+      const result = await shell.run(ACCOUNT_LINE);
+      const privilege = result.ok && !result.truncated && parseAccount(result.stdout);
       return privilege ? { by: 'account', atMs, privilege } : unknown;
     }
     const { ran, parts } = await shell.parts({ uid: [['id', '-u']] }, { isShared: true });

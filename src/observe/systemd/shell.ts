@@ -10,37 +10,37 @@ export type ShellOptions = Partial<RunOptions>;
 export type NodeShell = ReturnType<typeof shellOn>;
 
 /**
- * Binds `link` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindness` is called
+ * Binds `connection` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindSpots` is called
  * after each command with its blind spots, usually an empty list. No method rejects.
  */
 export const shellOn = (
-  link: Pick<Link, 'run' | 'runLine' | 'state'>,
+  connection: Pick<Link, 'run' | 'runLine' | 'state'>,
   defaults: ShellOptions = {},
-  onBlindness?: (found: readonly Blindness[]) => void,
+  onBlindSpots?: (blindSpots: readonly Blindness[]) => void,
 ) => {
   /** Runs a command, whose arguments are quoted here, or a shell line that is already quoted. */
   const run = async (command: Command | string, options?: ShellOptions): Promise<RunResult> => {
     const limits = { timeoutMs: TIMEOUT_MS, ...defaults, ...options };
     const isLine = typeof command === 'string';
-    const ran = await (isLine ? link.runLine(command, limits) : link.run(command, limits));
-    onBlindness?.(blindnessIn(isLine ? command : remoteCommand(command), ran));
-    return ran;
+    const result = await (isLine ? connection.runLine(command, limits) : connection.run(command, limits));
+    onBlindSpots?.(blindnessIn(isLine ? command : remoteCommand(command), result));
+    return result;
   };
   return {
     run,
-    state: () => link.state(),
+    state: () => connection.state(),
     signal: defaults.signal ?? new AbortController().signal,
     /** Resolves with the unsanitised output; with undefined unless the command succeeded and its output is whole. */
     lines: async (command: Command | string, options?: ShellOptions): Promise<Lines | undefined> => {
-      const ran = await run(command, options);
-      return ran.ok && ran.exitCode === 0 && !ran.truncated ? linesOf(ran.stdout) : undefined;
+      const result = await run(command, options);
+      return result.ok && result.exitCode === 0 && !result.truncated ? linesOf(result.stdout) : undefined;
     },
-    /** Runs all parts in one line: see parts.ts. If ssh fails, the status is `not-run` and `ran` has the reason. */
-    parts: async <Asked extends Parts>(asked: Asked, options?: ShellOptions) => {
-      const ran = await run(partsLine(asked), options);
-      return { ...parseParts(ran.ok ? ran.stdout : '', asked), ran };
+    /** Runs all parts in one line: see parts.ts. If ssh fails, the status is `not-run`, and the result has the reason. */
+    parts: async <Commands extends Parts>(commands: Commands, options?: ShellOptions) => {
+      const result = await run(partsLine(commands), options);
+      return { ...parseParts(result.ok ? result.stdout : '', commands), ran: result };
     },
     /** Reports a blind spot that only the parser can recognise, or with undefined that there is none. */
-    cannotSee: (blindness: Blindness | undefined): void => onBlindness?.(blindness ? [blindness] : []),
+    cannotSee: (blindSpot: Blindness | undefined): void => onBlindSpots?.(blindSpot ? [blindSpot] : []),
   };
 };

@@ -88,13 +88,16 @@ export const parseShow = (text: string): UnitFacts[] => {
 };
 
 /** Applies the properties of a signal to a unit. Facts that do not come from `STATE_PROPERTIES` are dropped. */
-export const withProperties = (known: UnitFacts, changed: Properties): UnitFacts => {
-  const unchanged = Object.entries(STATE_PROPERTIES)
-    .filter(([, [property]]) => !changed.has(property))
-    .map(([fact]) => [fact, known[fact as keyof UnitFacts]]);
-  const fields = { ...parseFields(UNIT_PROPERTIES, changed), ...Object.fromEntries(unchanged) };
-  const facts = factsOf({ ...fields, id: known.unit });
-  return facts ? { ...facts, unit: known.unit, ...(known.id && { id: known.id }) } : known;
+export const withProperties = (previous: UnitFacts, changedProperties: Properties): UnitFacts => {
+  const unchangedFacts = Object.entries(STATE_PROPERTIES)
+    .filter(([, [property]]) => !changedProperties.has(property))
+    .map(([fact]) => [fact, previous[fact as keyof UnitFacts]]);
+  const fields = {
+    ...parseFields(UNIT_PROPERTIES, changedProperties),
+    ...Object.fromEntries(unchangedFacts),
+  };
+  const facts = factsOf({ ...fields, id: previous.unit });
+  return facts ? { ...facts, unit: previous.unit, ...(previous.id && { id: previous.id }) } : previous;
 };
 
 /** The facts of a unit that systemctl cannot print. */

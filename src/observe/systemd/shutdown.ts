@@ -52,7 +52,7 @@ export const SHUTDOWN_PARTS = {
 };
 
 /** Decodes a string of busctl, which escapes quotes, and writes each byte outside ASCII in octal. */
-const busText = (escaped: string): string => {
+const decodeBusString = (escaped: string): string => {
   const bytes = escaped.replace(/\\(?:([0-7]{3})|(["'\\]))/gu, (_, octal?: string, character = '') =>
     octal === undefined ? character : String.fromCharCode(Number.parseInt(octal, 8)),
   );
@@ -69,7 +69,7 @@ const inhibitorsIn = ([line = '']: Lines): ShutdownFacts['inhibitors'] => {
   return locks
     .filter(([, operations = '', , , mode]) => operations.split(':').includes('shutdown') && mode !== 'delay')
     .slice(0, MAX_INHIBITORS)
-    .map(([, , who = '', why = '']) => ({ who: busText(who), why: busText(why) }));
+    .map(([, , who = '', why = '']) => ({ who: decodeBusString(who), why: decodeBusString(why) }));
 };
 
 type FileId = { readonly major: number; readonly minor: number; readonly inode: string };
@@ -103,7 +103,7 @@ const packageManagersIn = (lines: Lines, files: ReadonlyMap<string, FileId>): re
 };
 
 /** A smaller tmpfs usually holds secrets or metadata, which are written at every start. */
-const LEAST_USED_KIB = 1024;
+const MIN_USED_KIB = 1024;
 /** Nobody expects the files in these places to last. */
 const TEMPORARY_MOUNT = /^\/(?:$|(?:dev|run|sys|var\/log)(?:\/|$))/u;
 /** A name with a process ID, as in `qb-712-730-9-x1YzAb`, is of no use to a later process. */
@@ -118,7 +118,7 @@ export const memoryFoldersIn = (lines: Lines): readonly string[] =>
     .flatMap((line) => {
       if (line.startsWith('/dev/shm/')) return line;
       const [, usedKib, mount = ''] = /^ *(\d+) (\/.*)/u.exec(line) ?? [];
-      return Number(usedKib) >= LEAST_USED_KIB && !TEMPORARY_MOUNT.test(mount) ? mount : [];
+      return Number(usedKib) >= MIN_USED_KIB && !TEMPORARY_MOUNT.test(mount) ? mount : [];
     })
     .filter((path) => !TEMPORARY_NAME.test(path))
     .toSorted()
@@ -148,8 +148,11 @@ const JOB_PROPERTIES = {
 const mayBeJob = (unit: string): boolean =>
   unit.endsWith('.scope') ? unit.startsWith('run-') : !unit.startsWith('dbus-:') && !checkedContainer(unit);
 
-const readJobs = async (shell: NodeShell, running: readonly string[]): Promise<ShutdownFacts['jobs']> => {
-  const units = running.filter(mayBeJob);
+const readJobs = async (
+  shell: NodeShell,
+  runningUnits: readonly string[],
+): Promise<ShutdownFacts['jobs']> => {
+  const units = runningUnits.filter(mayBeJob);
   if (units.length > MAX_UNITS) return undefined;
   const { found } = await showUnits(shell, JOB_PROPERTIES, units);
   if (found.size < units.length) return undefined;
@@ -162,7 +165,7 @@ const readJobs = async (shell: NodeShell, running: readonly string[]): Promise<S
  * Whether this process ends with the node. Names, addresses and machine IDs are not unique, but a boot ID is. Some
  * containers share it with their host, so a node that is a container must also be the one that we run in.
  */
-const runsOn = (bootId: string | undefined, pidNamespace = ROOT_PID_NAMESPACE): boolean => {
+const consoleRunsOn = (bootId: string | undefined, pidNamespace = ROOT_PID_NAMESPACE): boolean => {
   const result = tryRead(
     () =>
       bootId === readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() &&
@@ -174,17 +177,17 @@ const runsOn = (bootId: string | undefined, pidNamespace = ROOT_PID_NAMESPACE): 
 const readOnce = async ({ shell, snapshot }: CollectorRun): Promise<ShutdownFacts> => {
   const { status, parts, ran } = await shell.parts(SHUTDOWN_PARTS);
   const files = filesIn(parts.files);
-  const isOwnHost = runsOn(snapshot?.bootId, files.get(PID_NAMESPACE)?.inode);
+  const isOwnHost = consoleRunsOn(snapshot?.bootId, files.get(PID_NAMESPACE)?.inode);
   if (!ran.ok || status !== 'complete') return { isOwnHost };
-  const running = runningUnitsIn(parts.units);
+  const runningUnits = runningUnitsIn(parts.units);
   // Only logind grants inhibitor locks.
-  const lacksLogind = running?.includes('systemd-logind.service') === false;
+  const isLogindMissing = runningUnits?.includes('systemd-logind.service') === false;
   const hasReadLocks = files.has(LOCKS) && !/^(?:cat: |stat: .*Permission denied)/mu.test(ran.stderr);
   return {
-    inhibitors: inhibitorsIn(parts.inhibitors) ?? (lacksLogind ? [] : undefined),
+    inhibitors: inhibitorsIn(parts.inhibitors) ?? (isLogindMissing ? [] : undefined),
     packageManagers: hasReadLocks ? packageManagersIn(parts.locks, files) : undefined,
     memoryFolders: memoryFoldersIn(parts.memory),
-    jobs: running && (await readJobs(shell, running)),
+    jobs: runningUnits && (await readJobs(shell, runningUnits)),
     isOwnHost,
   };
 };
@@ -192,7 +195,7 @@ const readOnce = async ({ shell, snapshot }: CollectorRun): Promise<ShutdownFact
 const workIn = ({ inhibitors = [], packageManagers = [], jobs = [] }: Partial<ShutdownFacts> = {}) =>
   new Set([...inhibitors.map(({ who }) => who), ...packageManagers, ...jobs]);
 
-/** Answers even if the node does not, so that an earlier "nothing runs" never outlasts a failed reading. */
+/** Always returns a result, so that an earlier "nothing runs" never outlasts a failed reading. */
 export const shutdownCollector = defineCollector({
   name: 'shutdown',
   dueAt: ['plan', 'send'],
@@ -205,7 +208,7 @@ export const shutdownCollector = defineCollector({
     const deadlineMs = clock.monotonic() + (isConfirmed ? SHORT_WORK_MS : 0);
     for (;;) {
       // An error in a parser must not leave the earlier answer in place either.
-      const facts = await readOnce(run).catch(() => ({ isOwnHost: runsOn(run.snapshot?.bootId) }));
+      const facts = await readOnce(run).catch(() => ({ isOwnHost: consoleRunsOn(run.snapshot?.bootId) }));
       if (workIn(facts).isSubsetOf(knownWork) || clock.monotonic() >= deadlineMs) return facts;
       await pause(RETRY_MS, shell.signal);
     }

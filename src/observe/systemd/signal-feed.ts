@@ -14,6 +14,6 @@ export type SignalFeed = {
 /** A unit keeps changing for a moment after its start, and its CPU usage needs two snapshots. */
 const SETTLE_MS = 1500;
 
-/** Whether the answer to a command sent at `askedMs` (monotonic) is still current. False without a feed. */
-export const hasNoSignalSince = (signalFeed: SignalFeed | undefined, askedMs: number): boolean =>
-  signalFeed !== undefined && askedMs > signalFeed.sinceMs() + SETTLE_MS;
+/** Whether the answer to a command sent at `sentMs` (monotonic) is still current. False without a feed. */
+export const hasNoSignalSince = (signalFeed: SignalFeed | undefined, sentMs: number): boolean =>
+  signalFeed !== undefined && sentMs > signalFeed.sinceMs() + SETTLE_MS;

@@ -1,5 +1,7 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
+
 import { unreadText } from '../../facts/readable.ts';
+import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -14,9 +16,9 @@ import { isFailure, isReloaded, UnitSignals } from './unit-signals.ts';
 const COLLECT_MS = 10;
 /** After the first change, further ones are reported at most this often, ms. A stop is two changes in a row. */
 const REPORT_MS = 40;
-/** The bytes read per `PACE_MS`; the rest waits on the node. Stopping a whole node sends about half of this. */
-const BYTES_PER_PACE = 128 * 1024;
-const PACE_MS = 100;
+/** The bytes read per `WINDOW_MS`; the rest waits on the node. Stopping a whole node sends about half of this. */
+const BYTES_PER_WINDOW = 128 * 1024;
+const WINDOW_MS = 100;
 /** Timeout from the start of the bridge until the subscription is confirmed. */
 const HANDSHAKE_MS = 10_000;
 /** A bridge that has died may keep its pipes open, so it is pinged this often, and must answer within PONG_MS. */
@@ -25,7 +27,7 @@ const PONG_MS = 8000;
 /** Changes come in bursts; one snapshot covers all of them. */
 const SNAPSHOT_AFTER_MS = 400;
 
-const POLLED = 'changes are seen by polling meanwhile';
+const POLLING_REMEDY = 'changes are seen by polling meanwhile';
 
 /** The callbacks that the bus feeds of all nodes share. */
 export type BusListener = Pick<FeedOptions, 'clock' | 'observe'> & {
@@ -48,57 +50,97 @@ type BusOptions = BusListener &
     readonly onSignalFeed?: (signalFeed: SignalFeed | undefined) => void;
   };
 
-const troubleOf = (error: unknown): FeedTrouble => {
+const problemOfError = (error: unknown): FeedTrouble => {
   // An unexpected error in parsing a node's data must end only that node's feed, not the console.
   if (!(error instanceof DbusError))
-    return { kind: 'refused', detail: `system bus not understood: ${String(error)}`, remedy: POLLED };
+    return { kind: 'refused', detail: `system bus not understood: ${String(error)}`, remedy: POLLING_REMEDY };
   const kind = error instanceof BusRefusal ? 'refused' : 'ended';
-  return { kind, detail: `system bus: ${error.message}`, remedy: POLLED };
+  return { kind, detail: `system bus: ${error.message}`, remedy: POLLING_REMEDY };
+};
+
+/** Pings the bus regularly and on request, and calls `onTimeout` if nothing arrives after a ping. */
+const createHeartbeat = (clock: Clock, sendPing: () => void, onTimeout: () => void) => {
+  let pingTimer: NodeJS.Timeout | undefined;
+  let pendingPong: PromiseWithResolvers<boolean> | undefined;
+  let cancelTimeout: (() => void) | undefined;
+
+  /** During a flood of signals the reply may be late, so any data proves a live bridge. */
+  const restartTimeout = (): void => {
+    cancelTimeout?.();
+    cancelTimeout = pendingPong && clock.afterServed(PONG_MS, onTimeout);
+  };
+  /** Resolves with true if systemd confirms the subscription. */
+  const ping = (): Promise<boolean> => {
+    // `refresh()` would do the same, but it breaks the order of Vitest's fake timers, whose time then runs backwards.
+    clearInterval(pingTimer);
+    pingTimer &&= setInterval(ping, PING_MS);
+    // The reply to an earlier ping may have left the node long ago.
+    if (pendingPong !== undefined) return Promise.resolve(false);
+    pendingPong = Promise.withResolvers();
+    restartTimeout();
+    sendPing();
+    return pendingPong.promise;
+  };
+  return {
+    ping,
+    restartTimeout,
+    start: (): void => {
+      pingTimer ??= setInterval(ping, PING_MS);
+    },
+    onPong: (isSubscribed: boolean): void => {
+      pendingPong?.resolve(isSubscribed);
+      pendingPong = undefined;
+    },
+    stop: (): void => {
+      clearTimeout(pingTimer);
+      pingTimer = undefined;
+      cancelTimeout?.();
+      pendingPong?.resolve(false);
+    },
+  };
+};
+
+/** Pauses the stream for the rest of each `WINDOW_MS` in which `BYTES_PER_WINDOW` have been counted. */
+const createThrottle = (clock: Clock, stream: FeedSession['command']['stdout']) => {
+  let window = { untilMs: 0, bytes: 0 };
+  let resumeTimer: NodeJS.Timeout | undefined;
+  return {
+    count: (bytes: number): void => {
+      const nowMs = clock.monotonic();
+      if (nowMs >= window.untilMs) window = { untilMs: nowMs + WINDOW_MS, bytes: 0 };
+      window.bytes += bytes;
+      if (window.bytes < BYTES_PER_WINDOW) return;
+      stream.pause();
+      clearTimeout(resumeTimer);
+      resumeTimer = setTimeout(() => stream.resume(), Math.ceil(window.untilMs - nowMs));
+    },
+    stop: (): void => clearTimeout(resumeTimer),
+  };
 };
 
 /** Reads one run of the bridge until the returned function is called. */
 const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (() => void) => {
   const { node, clock, known, observe } = options;
   const signals = new UnitSignals(node, options.units);
-  let handshake: NodeJS.Timeout | undefined;
   let drainTimer: NodeJS.Timeout | undefined;
   let snapshotTimer: NodeJS.Timeout | undefined;
-  let paceTimer: NodeJS.Timeout | undefined;
   let drainedMs = Number.NEGATIVE_INFINITY;
-  let pace = { untilMs: 0, bytes: 0 };
   let isLive = false;
   let signalledMs = Number.POSITIVE_INFINITY;
-  let pingTimer: NodeJS.Timeout | undefined;
-  let pong: PromiseWithResolvers<boolean> | undefined;
-  let cancelPongTimeout: (() => void) | undefined;
 
   const giveUp = (): void =>
-    fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLED });
-  /** Restarts the ping timeout. During a flood of signals the answer may be late, so any data proves a live bridge. */
-  const awaitData = (): void => {
-    cancelPongTimeout?.();
-    cancelPongTimeout = pong && clock.afterServed(PONG_MS, giveUp);
-  };
-  const ping = (): Promise<boolean> => {
-    // `refresh()` would do the same, but it breaks the order of Vitest's fake timers, whose time then runs backwards.
-    clearInterval(pingTimer);
-    pingTimer &&= setInterval(ping, PING_MS);
-    // The answer to an earlier ping may have left the node long ago.
-    if (pong !== undefined) return Promise.resolve(false);
-    pong = Promise.withResolvers();
-    awaitData();
-    client.ping();
-    return pong.promise;
-  };
+    fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLING_REMEDY });
+  const heartbeat = createHeartbeat(clock, () => client.ping(), giveUp);
+  const throttle = createThrottle(clock, command.stdout);
   const drain = (): void => {
     drainTimer = undefined;
     drainedMs = clock.monotonic();
-    const read = tryRead(() => signals.drain(clock.now(), (unit) => known(node, unit)));
-    if (!read.ok) {
-      fail({ kind: 'ended', detail: unreadText(read.why), remedy: POLLED });
+    const result = tryRead(() => signals.drain(clock.now(), (unit) => known(node, unit)));
+    if (!result.ok) {
+      fail({ kind: 'ended', detail: unreadText(result.why), remedy: POLLING_REMEDY });
       return;
     }
-    const { observations, moved } = read.value;
+    const { observations, moved } = result.value;
     for (const observation of observations) observe(observation);
     if (moved.size > 0) options.onMoved(node, moved);
   };
@@ -109,21 +151,18 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
     }, SNAPSHOT_AFTER_MS);
   };
 
-  const client = new BusClient({
+  const client: BusClient = new BusClient({
     write: (bytes) => command.stdin.write(bytes),
     onLive: () => {
       isLive = true;
       signalledMs = clock.monotonic();
-      pingTimer ??= setInterval(ping, PING_MS);
-      options.onSignalFeed?.({ sinceMs: () => signalledMs, confirm: ping });
+      heartbeat.start();
+      options.onSignalFeed?.({ sinceMs: () => signalledMs, confirm: heartbeat.ping });
       live();
       // Changes between the last snapshot and the subscription were not signalled.
       options.onSubscribed(node);
     },
-    onPong: (isSubscribed) => {
-      pong?.resolve(isSubscribed);
-      pong = undefined;
-    },
+    onPong: heartbeat.onPong,
     onSignal: (message) => {
       signalledMs = clock.monotonic();
       if (isReloaded(message)) options.onReloaded(node);
@@ -137,30 +176,29 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
     try {
       client.feed(chunk);
     } catch (error) {
-      fail(troubleOf(error));
+      fail(problemOfError(error));
       return;
     }
-    awaitData();
-    const nowMs = clock.monotonic();
-    if (nowMs >= pace.untilMs) pace = { untilMs: nowMs + PACE_MS, bytes: 0 };
-    pace.bytes += chunk.length;
-    if (pace.bytes < BYTES_PER_PACE) return;
-    command.stdout.pause();
-    clearTimeout(paceTimer);
-    paceTimer = setTimeout(() => command.stdout.resume(), Math.ceil(pace.untilMs - nowMs));
+    heartbeat.restartTimeout();
+    throttle.count(chunk.length);
   };
   // Data that arrived while this process slept is read before the timeout counts.
-  handshake = setTimeout(() => setImmediate(() => isLive || giveUp()), HANDSHAKE_MS);
+  const handshakeTimer = setTimeout(
+    () =>
+      setImmediate(() => {
+        if (!isLive) giveUp();
+      }),
+    HANDSHAKE_MS,
+  );
   command.stdout.on('data', onData);
 
   return () => {
     command.stdout.off('data', onData);
     // Drains further output, so that the process can end.
     command.stdout.resume();
-    for (const timer of [handshake, drainTimer, snapshotTimer, paceTimer, pingTimer]) clearTimeout(timer);
-    pingTimer = undefined;
-    cancelPongTimeout?.();
-    pong?.resolve(false);
+    for (const timer of [handshakeTimer, drainTimer, snapshotTimer]) clearTimeout(timer);
+    throttle.stop();
+    heartbeat.stop();
     options.onSignalFeed?.(undefined);
   };
 };

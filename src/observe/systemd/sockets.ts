@@ -34,7 +34,7 @@ const hostPortOf = (text = ''): HostPort | undefined => {
 export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
   lines.flatMap((line): SocketRow | [] => {
     const columns = line.slice(0, LINE_CHARS).trim().split(/\s+/u);
-    const queuesAt = columns.slice(0, 3).findIndex((word) => NUMBER.test(word));
+    const queuesAt = columns.slice(0, 3).findIndex((column) => NUMBER.test(column));
     const [received, sent = '', localText, peerText, ...details] =
       queuesAt === -1 ? [] : columns.slice(queuesAt);
     const local = hostPortOf(localText);
@@ -45,7 +45,7 @@ export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
       peer: hostPortOf(peerText),
       receiveQueue: Number(received),
       sendQueue: Number(sent),
-      detail: (name) => details.find((word) => word.startsWith(`${name}:`))?.slice(name.length + 1),
+      detail: (name) => details.find((column) => column.startsWith(`${name}:`))?.slice(name.length + 1),
     };
   });
 
@@ -53,9 +53,11 @@ export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
 export const LISTENING_COMMAND = ['ss', '-n', '-l', '-t', '-u', '-e'];
 
 /** Lists the listening sockets of a node; undefined if `ss` gives no answer. Never rejects. */
-export const listSockets = async (link: Pick<Link, 'run'>, options: RunOptions) => {
-  const ran = await link.run(LISTENING_COMMAND, options);
-  return ran.ok && ran.exitCode === 0 && !ran.truncated ? socketsIn(linesOf(ran.stdout)) : undefined;
+export const listSockets = async (connection: Pick<Link, 'run'>, options: RunOptions) => {
+  const result = await connection.run(LISTENING_COMMAND, options);
+  return result.ok && result.exitCode === 0 && !result.truncated
+    ? socketsIn(linesOf(result.stdout))
+    : undefined;
 };
 
 /** The innermost unit in the path of a control group. */

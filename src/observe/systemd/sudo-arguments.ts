@@ -17,33 +17,39 @@ const OTHER_VERB =
 /** None of these takes a secret as its value. */
 const OPTION = /^(?:--|-[iqrsyPU]|--(?:now|no-block|force|runtime|yes|purge|rollback))$/u;
 const SIGNAL = /^(?:-?\d{1,7}|-?(?:SIG)?(?:HUP|INT|QUIT|ABRT|KILL|SEGV|TERM|STOP|CONT|USR[12]))$/u;
-const NETWORK_WORD =
+const NETWORK_KEYWORD =
   /^(?:add|del(?:ete)?|set|change|replace|insert|flush|link|addr(?:ess)?|route|rule(?:set)?|table|chain|qdisc|netem|dev|via|up|down|mtu|blackhole|inet|filter|input|output|forward|tcp|udp|icmp|[sd]port|[sd]addr|accept|allow|deny|drop|reject|--(?:[sd]port|reload)|-[ADFIPXdjpst])$/iu;
 /** A port, or an IPv4 address or network. */
-const NETWORK_PLACE = /^(?:\d{1,5}(?:\/(?:tcp|udp))?|\d{1,3}(?:\.\d{1,3}){3}(?:\/\d\d?)?)$/u;
+const PORT_OR_ADDRESS = /^(?:\d{1,5}(?:\/(?:tcp|udp))?|\d{1,3}(?:\.\d{1,3}){3}(?:\/\d\d?)?)$/u;
 const NAME = /^\w[\w.@*+-]{0,99}$/u;
 
-const listedWords = (program: string): readonly RegExp[] => {
+const allowlistFor = (program: string): readonly RegExp[] => {
   if (MANAGERS.test(program) || program === 'service') return [NAMING_VERB, OTHER_VERB, OPTION];
   if (KILLERS.test(program)) return [SIGNAL, OPTION];
-  return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_WORD, NETWORK_PLACE] : [];
+  return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_KEYWORD, PORT_OR_ADDRESS] : [];
 };
 
 /** Replaces each run of unsafe arguments with an ellipsis: "ip link set … down". `program` has no path. */
 export const withoutSecrets = (program: string, args: readonly string[]): string => {
-  const lists = listedWords(program);
-  const kept: string[] = [];
-  const isNamePlace = (): boolean => {
+  const allowlist = allowlistFor(program);
+  const safeArgs: string[] = [];
+  const expectsName = (): boolean => {
     // An unknown option may take any value.
-    if (kept.includes('…')) return false;
-    if (program === 'service') return kept.length === 0;
-    return KILLERS.test(program) || (MANAGERS.test(program) && kept.some((word) => NAMING_VERB.test(word)));
+    if (safeArgs.includes('…')) return false;
+    if (program === 'service') return safeArgs.length === 0;
+    return (
+      KILLERS.test(program) || (MANAGERS.test(program) && safeArgs.some((token) => NAMING_VERB.test(token)))
+    );
   };
   for (const argument of args) {
     const isPath = isPlainPath(argument) && SYSTEM_FOLDER.test(argument);
-    if (isPath || lists.some((list) => list.test(argument)) || (NAME.test(argument) && isNamePlace()))
-      kept.push(argument);
-    else if (kept.at(-1) !== '…') kept.push('…');
+    if (
+      isPath ||
+      allowlist.some((pattern) => pattern.test(argument)) ||
+      (NAME.test(argument) && expectsName())
+    )
+      safeArgs.push(argument);
+    else if (safeArgs.at(-1) !== '…') safeArgs.push('…');
   }
-  return [program, ...kept].join(' ');
+  return [program, ...safeArgs].join(' ');
 };

@@ -41,7 +41,7 @@ export const readSudoLog = async (shell: NodeShell, query: JournalQuery) => {
   return withoutForgedSudo(records, accounts?.ok ? accounts.stdout : '');
 };
 
-/** The answer is newest first, and empty if the journal cannot be read. */
+/** The result is newest first, and empty if the journal cannot be read. */
 export const sudoLogCollector = defineCollector({
   name: 'sudo-log',
   dueAt: ['manual-actions'],
@@ -66,17 +66,20 @@ export const parseStarts = (
   units: readonly UnitName[],
   readings: readonly ClockReading[],
 ): ReadonlyMap<UnitName, readonly number[]> => {
-  const notReset = new Set(units);
+  const countedUnits = new Set(units);
   const starts = new Map(units.map((unit) => [unit, new Map<string, number>()]));
   for (const record of records) {
-    const [act] = parseSudoActs([record], '');
-    for (const unit of act?.verb === 'reset-failed' ? units : [])
-      if (act?.units.length === 0 || act?.units.some((name) => namesUnit(name, [unit])))
-        notReset.delete(unit);
-    const { line } = entryOf(record, notReset) ?? {};
+    const [sudoAction] = parseSudoActs([record], '');
+    if (sudoAction?.verb === 'reset-failed') {
+      // Without a name, the command resets all units.
+      const isReset = (unit: UnitName): boolean =>
+        sudoAction.units.length === 0 || sudoAction.units.some((name) => namesUnit(name, [unit]));
+      for (const unit of units.filter(isReset)) countedUnits.delete(unit);
+    }
+    const { line } = entryOf(record, countedUnits) ?? {};
     if (line?.from !== 'systemd' || line.invocation === undefined || !START.test(line.text)) continue;
-    const ourMs = record.monotonicUs && ourTimeAt(readings, record.monotonicUs / 1000);
-    starts.get(line.unit)?.set(line.invocation, ourMs ?? line.atMs);
+    const consoleTimeMs = record.monotonicUs && ourTimeAt(readings, record.monotonicUs / 1000);
+    starts.get(line.unit)?.set(line.invocation, consoleTimeMs ?? line.atMs);
   }
   return new Map([...starts].map(([unit, byInvocation]) => [unit, [...byInvocation.values()]]));
 };

@@ -22,14 +22,14 @@ const TIMEOUT_MS = 5000;
 /** The length of an answer about a hundred units. A longer one is parsed with a time limit. */
 const LONG_CHARS = 65_536;
 /** A boot has a few hundred jobs, so a longer list is not a real queue. */
-const JOBS_KEPT = 1000;
+const MAX_JOBS = 1000;
 const JOB = /^ *(\d{1,10}) +(\S{1,255}\.[a-z]+) +([a-z-]{1,32}) +(waiting|running) *$/u;
 const JOB_COUNT = /^(?:(\d{1,10}) jobs? listed|No jobs (?:running|listed))\.$/u;
 const UPTIME = /^(\d{1,12}(?:\.\d+)?) \d+(?:\.\d+)?$/u;
 const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 const CUT_SHORT = 'the answer was cut short';
-const CUT_REMEDY =
+const TRUNCATED_REMEDY =
   'plasmatop retries automatically; if that does not help, see what its login scripts print and what ends commands there';
 const NO_SYSTEMD = 'systemctl did not answer';
 const NO_SYSTEMD_REMEDY =
@@ -54,9 +54,10 @@ export const parseJobs = (lines: Lines): readonly QueuedJob[] | undefined => {
       const job = { id: Number(id), unit: sanitiseLine(unit, 256), type };
       return state === 'running' || state === 'waiting' ? { ...job, state } : [];
     })
-    .slice(0, JOBS_KEPT);
+    .slice(0, MAX_JOBS);
   const footer = lines.map((line) => JOB_COUNT.exec(line)).findLast(Boolean);
-  return (footer ? Number(footer[1] ?? 0) === jobs.length : jobs.length > 0) ? jobs : undefined;
+  const isComplete = footer ? Number(footer[1] ?? 0) === jobs.length : jobs.length > 0;
+  return isComplete ? jobs : undefined;
 };
 
 type Names = readonly UnitName[];
@@ -80,16 +81,16 @@ export const snapshotCommand = (...scope: Parameters<typeof snapshotParts>): str
   partsLine(snapshotParts(...scope));
 
 /** Renames a unit to the alias that was asked for. Its real name goes into commands, so it is kept only if valid. */
-const askedAs = (facts: UnitFacts, unit: UnitName): UnitFacts => ({
+const withRequestedName = (facts: UnitFacts, unit: UnitName): UnitFacts => ({
   ...facts,
   unit,
   ...(facts.unit !== unit && /^\w[\w:.@\\-]*$/u.test(facts.unit) && { id: facts.unit }),
 });
 
 /** If every unit was answered, aliases are resolved by position. No more units are kept than were asked for. */
-const matchToAsked = (facts: readonly UnitFacts[], units: Names): UnitFacts[] =>
+const matchToRequested = (facts: readonly UnitFacts[], units: Names): UnitFacts[] =>
   facts.length === units.length
-    ? facts.map((fact, index) => askedAs(fact, units[index] ?? fact.unit))
+    ? facts.map((fact, index) => withRequestedName(fact, units[index] ?? fact.unit))
     : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
 
 /**
@@ -109,7 +110,7 @@ export const parseSnapshot = (
   const manager = pairsIn(parts.manager);
   if (manager.length === 0) return { ok: false, detail: NO_SYSTEMD };
 
-  const facts = matchToAsked(parseShow(`${parts.units.join('\n')}\n`), units);
+  const facts = matchToRequested(parseShow(`${parts.units.join('\n')}\n`), units);
   const uptimeMs = Number(parts.begin.flatMap((line) => UPTIME.exec(line)?.[1] ?? [])[0]) * 1000;
   const newestMs = Math.max(0, ...facts.map((fact) => fact.stateChangeMs ?? 0));
   const snapshot = {
@@ -136,7 +137,7 @@ type SnapshotOptions = ShellOptions & {
   readonly instances?: Names;
 };
 
-const failed = (failure: SshFailure): SnapshotResult => ({ ok: false, failure });
+const failedResult = (failure: SshFailure): SnapshotResult => ({ ok: false, failure });
 
 const withLastError = (problem: string, stderr = ''): string => {
   const error = sanitiseLine(stderr.trim().split('\n').at(-1) ?? '', 200);
@@ -146,84 +147,85 @@ const withLastError = (problem: string, stderr = ''): string => {
 /** Explains why systemctl gives no facts on a node that runs commands. */
 const systemctlFailure = async (shell: NodeShell, detail: string): Promise<SshFailure> => {
   // The bus is stopped in rescue and emergency mode, so only the link to the unit's invocation reveals them.
-  const ran = await shell.run(['ls', '/run/systemd/units'], { isShared: false });
-  const mode = ran.ok && /^invocation:(rescue|emergency)\.service$/mu.exec(ran.stdout)?.[1];
+  const result = await shell.run(['ls', '/run/systemd/units'], { isShared: false });
+  const mode = result.ok && /^invocation:(rescue|emergency)\.service$/mu.exec(result.stdout)?.[1];
   if (!mode) return { kind: 'no-systemd', detail, remedy: NO_SYSTEMD_REMEDY };
   const remedy = 'bring up the node; until then this connection may be the last way in';
   return { kind: 'no-systemd', detail: `the node is in ${mode} mode`, remedy };
 };
 
 /** Explains an answer that `parseSnapshot` has rejected with `problem`. */
-const rejectionFailure = async (shell: NodeShell, ran: RunResult & { ok: true }, problem: string) => {
-  if (ran.truncated || problem === CUT_SHORT) {
-    const detail = ran.truncated ? 'the answer is too large' : problem;
-    return { kind: 'closed', detail, remedy: CUT_REMEDY } as const;
+const rejectionFailure = async (shell: NodeShell, result: RunResult & { ok: true }, problem: string) => {
+  if (result.truncated || problem === CUT_SHORT) {
+    const detail = result.truncated ? 'the answer is too large' : problem;
+    return { kind: 'closed', detail, remedy: TRUNCATED_REMEDY } as const;
   }
-  const detail = withLastError(problem, ran.stderr);
+  const detail = withLastError(problem, result.stderr);
   if (problem === NO_SYSTEMD) return systemctlFailure(shell, detail);
-  if (ran.exitCode === EXIT_REFUSED) return { kind: 'config', detail, remedy: REFUSED_REMEDY } as const;
-  const message = saidInstead(`${ran.stdout}\n${ran.stderr}`);
+  if (result.exitCode === EXIT_REFUSED) return { kind: 'config', detail, remedy: REFUSED_REMEDY } as const;
+  const message = saidInstead(`${result.stdout}\n${result.stderr}`);
   return message ?? ({ kind: 'config', detail, remedy: NO_SYSTEMD_REMEDY } as const);
 };
 
 /** Reads the state of triggers that no earlier snapshot has named. Without an answer, they count as active. */
 const withNewTriggers = async (shell: NodeShell, units: readonly UnitFacts[]) => {
-  const unknown = triggerNames(units, ({ active }) => active === undefined);
-  const ran = unknown.length > 0 ? await shell.run(triggersCommand(unknown)) : undefined;
-  return ran?.ok ? withTriggers(units, parseTriggers(ran.stdout)) : units;
+  const newTriggers = triggerNames(units, ({ active }) => active === undefined);
+  const result = newTriggers.length > 0 ? await shell.run(triggersCommand(newTriggers)) : undefined;
+  return result?.ok ? withTriggers(units, parseTriggers(result.stdout)) : units;
 };
 
 const takeSystemSnapshot = async (
   shell: NodeShell,
-  watched: Names,
+  watchedUnits: Names,
   { clock, triggers, instances = [] }: SnapshotOptions,
 ): Promise<SnapshotResult> => {
-  const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
-  const patterns = watched.filter(isPattern);
-  const names = [...new Set([...watched.filter((unit) => !isPattern(unit)), ...instances])];
-  const ran = await shell.run(snapshotCommand(names, triggers, patterns));
-  if (!ran.ok) return failed(saidInstead(ran.printed ?? '') ?? ran.failure);
+  const [startWallMs, startMonotonicMs] = [clock.now(), clock.monotonic()];
+  const patterns = watchedUnits.filter(isPattern);
+  const names = [...new Set([...watchedUnits.filter((unit) => !isPattern(unit)), ...instances])];
+  const result = await shell.run(snapshotCommand(names, triggers, patterns));
+  if (!result.ok) return failedResult(saidInstead(result.printed ?? '') ?? result.failure);
   // The node reads its clock only after the wait for the login and for a free channel, which may take seconds.
-  const atMs = askedAtMs + Math.max(0, Math.floor(clock.monotonic() - askedMs - ran.durationMs));
-  const parse = () => parseSnapshot(ran.stdout, names, atMs, triggers, patterns);
-  const parsed = tryRead(parse, ran.stdout.length > LONG_CHARS);
-  if (!parsed.ok) return failed(unreadFailure(parsed.why));
-  if (!parsed.value.ok) return failed(await rejectionFailure(shell, ran, parsed.value.detail));
+  const atMs =
+    startWallMs + Math.max(0, Math.floor(clock.monotonic() - startMonotonicMs - result.durationMs));
+  const parse = () => parseSnapshot(result.stdout, names, atMs, triggers, patterns);
+  const parsed = tryRead(parse, result.stdout.length > LONG_CHARS);
+  if (!parsed.ok) return failedResult(unreadFailure(parsed.why));
+  if (!parsed.value.ok) return failedResult(await rejectionFailure(shell, result, parsed.value.detail));
   const { snapshot, listed } = parsed.value;
 
   // The answer lacks new instances, and all units from the first one that systemctl could not print.
-  const answered = new Set(snapshot.units.map(({ unit }) => unit));
-  const missing = [...new Set([...names, ...listed]).difference(answered)];
-  const { found, failure, stderr } = await showUnits(shell, UNIT_PROPERTIES, missing);
-  if (failure !== undefined) return failed(failure);
+  const receivedNames = new Set(snapshot.units.map(({ unit }) => unit));
+  const missingNames = [...new Set([...names, ...listed]).difference(receivedNames)];
+  const { found, failure, stderr } = await showUnits(shell, UNIT_PROPERTIES, missingNames);
+  if (failure !== undefined) return failedResult(failure);
   // systemctl may fail for a single unit. If it fails for all, systemd itself is not answering.
-  if (answered.size + found.size === 0 && missing.length > 1)
-    return failed(await systemctlFailure(shell, withLastError('systemctl shows no unit', stderr)));
-  const added = missing.map((unit) => {
+  if (receivedNames.size + found.size === 0 && missingNames.length > 1)
+    return failedResult(await systemctlFailure(shell, withLastError('systemctl shows no unit', stderr)));
+  const addedUnits = missingNames.map((unit) => {
     const fields = found.get(unit);
-    return askedAs((fields && factsOf(fields)) ?? unreadableUnit(unit), unit);
+    return withRequestedName((fields && factsOf(fields)) ?? unreadableUnit(unit), unit);
   });
 
-  const units = withUnloaded([...snapshot.units, ...added], patterns, listed);
+  const units = withUnloaded([...snapshot.units, ...addedUnits], patterns, listed);
   const placeholders = await readPlaceholders(shell, units, patterns);
-  if (placeholders.failure !== undefined) return failed(placeholders.failure);
-  const complete = await withNewTriggers(shell, [...units, ...placeholders.units]);
-  return { ok: true, snapshot: { ...snapshot, units: complete } };
+  if (placeholders.failure !== undefined) return failedResult(placeholders.failure);
+  const allUnits = await withNewTriggers(shell, [...units, ...placeholders.units]);
+  return { ok: true, snapshot: { ...snapshot, units: allUnits } };
 };
 
 /**
  * Takes a snapshot of `units`, dated when the command was sent. `units` may contain user units, and patterns, in whose
  * place the snapshot has the matching units. Each command has 5 s unless the options say otherwise. Never rejects.
  */
-export const takeSnapshot = async (link: Link, units: Names, options: SnapshotOptions) => {
+export const takeSnapshot = async (connection: Link, units: Names, options: SnapshotOptions) => {
   const { timeoutMs = TIMEOUT_MS, signal } = options;
-  const shell = shellOn(link, { timeoutMs, signal, isShared: true });
+  const shell = shellOn(connection, { timeoutMs, signal, isShared: true });
   const systemUnits = units.filter((unit) => !isUserUnit(unit));
   const result = await takeSystemSnapshot(shell, systemUnits, options).catch((error) =>
-    failed(unreadFailure(error)),
+    failedResult(unreadFailure(error)),
   );
   if (!result.ok || systemUnits.length === units.length) return result;
   // The user units are read afterwards, so that both commands use the same ssh session.
-  const all = [...result.snapshot.units, ...(await askUserUnits(shell, units.filter(isUserUnit)))];
-  return { ...result, snapshot: { ...result.snapshot, units: all } };
+  const allUnits = [...result.snapshot.units, ...(await askUserUnits(shell, units.filter(isUserUnit)))];
+  return { ...result, snapshot: { ...result.snapshot, units: allUnits } };
 };

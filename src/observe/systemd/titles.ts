@@ -21,14 +21,14 @@ import { linesOf } from './parts.ts';
 /** A rule must hold for this long, ms. Most lock waits are far shorter, and a standby reconnects every 5 s. */
 const LASTING_MS = 10_000;
 /** The time between two readings while no rule matches, and while one does, ms. */
-const CALM_MS = 10_000;
-const ALERT_MS = 2000;
+const IDLE_INTERVAL_MS = 10_000;
+const MATCHED_INTERVAL_MS = 2000;
 const TITLE_CHARS = 300;
-const QUOTED_CHARS = 40;
+const CAPTURE_CHARS = 40;
 
 /** Lists the processes to which the rules apply. */
-export const titlesCommand = (watched: readonly { rules: Pick<TitleRules, 'program'> }[]) => {
-  const programs = new Set(watched.map(({ rules }) => rules.program));
+export const titlesCommand = (watchedUnits: readonly { rules: Pick<TitleRules, 'program'> }[]) => {
+  const programs = new Set(watchedUnits.map(({ rules }) => rules.program));
   return ['ps', '-ww', '-o', 'pid,etimes,unit:100,args', '-C', [...programs].join(',')];
 };
 
@@ -37,15 +37,17 @@ type Process = { readonly pid: string; readonly unit: string; readonly title: st
 /** Leaves out processes younger than a second, because a refused standby briefly has a WAL receiver at each attempt. */
 const parseProcesses = (stdout: string): readonly Process[] =>
   linesOf(stdout).flatMap((line) => {
-    const [start, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
-    return start ? { pid, unit, title: line.slice(start.length, start.length + TITLE_CHARS).trimEnd() } : [];
+    const [columns, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
+    return columns
+      ? { pid, unit, title: line.slice(columns.length, columns.length + TITLE_CHARS).trimEnd() }
+      : [];
   });
 
-const matching = (processes: readonly Process[], source: string) => {
+const matchTitles = (processes: readonly Process[], source: string) => {
   const pattern = new RegExp(source, 'u');
   return processes.flatMap(({ pid, title }) => {
-    const found = pattern.exec(title);
-    return found ? { pid, quoted: sanitiseLine(found[1] ?? '', QUOTED_CHARS) } : [];
+    const match = pattern.exec(title);
+    return match ? { pid, capture: sanitiseLine(match[1] ?? '', CAPTURE_CHARS) } : [];
   });
 };
 
@@ -58,24 +60,25 @@ type State = {
   dueMs: number;
 };
 
-type Watched = {
+type WatchedUnit = {
   readonly unit: UnitFacts;
   readonly rules: TitleRules;
   /** Slow requests are traced to the unit. */
-  readonly isAwaited: boolean;
+  readonly delaysRequests: boolean;
 };
 
+/** The WAL segment that the server last archived, and the one that a replica waits for. */
 const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
   const [written, awaited] = archive
-    ? [archive.written, archive.awaited].map((one) => matching(processes, one)[0])
+    ? [archive.written, archive.awaited].map((pattern) => matchTitles(processes, pattern)[0])
     : [];
   return {
-    ...(written && { writtenSegment: written.quoted }),
-    ...(awaited && { awaitedSegment: awaited.quoted }),
+    ...(written && { writtenSegment: written.capture }),
+    ...(awaited && { awaitedSegment: awaited.capture }),
   };
 };
 
-const isAwaitedOn = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
+const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
   const instance = instanceOfUnit(cluster, node, unit);
   return (
     instance !== undefined &&
@@ -84,53 +87,88 @@ const isAwaitedOn = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts
   );
 };
 
-/** Applies the rules to one listing. `isMatched`: a rule matches now. `isOpen`: a match is too recent to count yet. */
-const applyRules = (watched: readonly Watched[], all: readonly Process[], state: State, nowMs: number) => {
+/** A process whose title matches a pattern. `capture` is the pattern's first group. */
+type TimedMatch = { readonly pid: string; readonly capture: string; readonly sinceMs: number };
+
+/** The fault rules that match now. `track` returns the matches of a pattern, the longest-lasting first. */
+const matchFaultRules = (
+  { rules, delaysRequests }: WatchedUnit,
+  processes: readonly Process[],
+  track: (pattern: string) => readonly TimedMatch[],
+) =>
+  rules.faults.flatMap(
+    ({ has: pattern, with: companionPattern, lacks: excludingPattern, blocks, ...fault }) => {
+      if (excludingPattern !== undefined && matchTitles(processes, excludingPattern).length > 0) return [];
+      const [match, secondMatch] = track(pattern);
+      if (match === undefined) return [];
+      const companion = companionPattern === undefined ? match : track(companionPattern)[0];
+      // A rule with `blocks` needs evidence that clients are held up.
+      const isHarmful =
+        blocks === undefined || delaysRequests || (blocks === 'anybody' && secondMatch !== undefined);
+      if (companion === undefined || !isHarmful) return [];
+      return { fault, match, companion, sinceMs: Math.max(match.sinceMs, companion.sinceMs) };
+    },
+  );
+
+/** The first fault whose rule has matched for long enough, with the placeholders in its text filled in. */
+const lastingFault = (
+  candidates: ReturnType<typeof matchFaultRules>,
+  previousFault: InnerFault | undefined,
+  nowMs: number,
+): InnerFault | undefined => {
+  // A known fault continues while sessions time out and others take their place.
+  const candidate = candidates.find(({ fault, sinceMs }) =>
+    fault.kind === previousFault?.kind ? nowMs > sinceMs : nowMs - sinceMs >= LASTING_MS,
+  );
+  if (candidate === undefined) return undefined;
+  const { fault, match, companion, sinceMs } = candidate;
+  return {
+    ...fault,
+    means: fault.means
+      .replace('{match}', () => match.capture)
+      .replace('{other}', () => companion.capture)
+      .replace('{pid}', companion.pid),
+    sinceMs: fault.kind === previousFault?.kind ? previousFault.sinceMs : sinceMs,
+  };
+};
+
+/** Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match is too recent to count yet. */
+const applyRules = (
+  watchedUnits: readonly WatchedUnit[],
+  allProcesses: readonly Process[],
+  state: State,
+  nowMs: number,
+) => {
   const matchedSince = new Map<string, number>();
-  const results = watched.map(({ unit: { unit, id = unit, invocation }, rules, isAwaited }) => {
-    const processes = all.filter((one) => one.unit === id);
-    const before = state.readings.find((one) => one.unit === unit && one.invocation === invocation)?.fault;
-    // A replica that moves on to the next segment makes progress, so its matches begin anew.
+  const results = watchedUnits.map((watchedUnit) => {
+    const { rules } = watchedUnit;
+    const { unit, id = unit, invocation } = watchedUnit.unit;
+    const processes = allProcesses.filter((process) => process.unit === id);
+    const previous = state.readings.find(
+      (reading) => reading.unit === unit && reading.invocation === invocation,
+    );
     const segments = segmentsIn(processes, rules);
-    /** Returns the matching processes, sorted by how long they have matched, longest first. */
-    const track = (pattern: string) =>
-      matching(processes, pattern)
+    const track = (pattern: string): readonly TimedMatch[] =>
+      matchTitles(processes, pattern)
         .map((match) => {
+          // A replica that moves on to the next segment makes progress, so its matches begin anew.
           const key = `${invocation} ${match.pid} ${pattern} ${segments.awaitedSegment}`;
           const sinceMs = state.matchedSince.get(key) ?? nowMs;
           matchedSince.set(key, sinceMs);
           return { ...match, sinceMs };
         })
         .toSorted((a, b) => a.sinceMs - b.sinceMs);
-    const matches = rules.faults.flatMap(({ has, with: companion, lacks, blocks, ...fault }) => {
-      const [first, second] = lacks !== undefined && matching(processes, lacks).length > 0 ? [] : track(has);
-      const [other] = first === undefined || companion === undefined ? [first] : track(companion);
-      const isHarmful = blocks === undefined || isAwaited || (blocks === 'anybody' && second !== undefined);
-      return first && other && isHarmful
-        ? { fault, first, other, sinceMs: Math.max(first.sinceMs, other.sinceMs) }
-        : [];
-    });
-    // A known fault continues while sessions time out and others take their place.
-    const lasting = matches.find(({ fault, sinceMs }) =>
-      fault.kind === before?.kind ? nowMs > sinceMs : nowMs - sinceMs >= LASTING_MS,
-    );
-    const fault: InnerFault | undefined = lasting && {
-      ...lasting.fault,
-      means: lasting.fault.means
-        .replace('{match}', () => lasting.first.quoted)
-        .replace('{other}', () => lasting.other.quoted)
-        .replace('{pid}', lasting.other.pid),
-      sinceMs: lasting.fault.kind === before?.kind ? before.sinceMs : lasting.sinceMs,
-    };
-    const role = rules.roles?.find(({ has }) => matching(processes, has).length > 0)?.role;
+    const candidates = matchFaultRules(watchedUnit, processes, track);
+    const fault = lastingFault(candidates, previous?.fault, nowMs);
+    const role = rules.roles?.find(({ has }) => matchTitles(processes, has).length > 0)?.role;
     const reading = { unit, invocation, ...segments, ...(role && { role }), ...(fault && { fault }) };
-    return { reading, isMatched: matches.length > 0 };
+    return { reading, isMatched: candidates.length > 0 };
   });
   state.matchedSince = matchedSince;
   state.readings = results.map(({ reading }) => reading);
   return {
     isMatched: results.some(({ isMatched }) => isMatched),
-    isOpen: results.some(({ isMatched, reading }) => isMatched && reading.fault === undefined),
+    isPending: results.some(({ isMatched, reading }) => isMatched && reading.fault === undefined),
   };
 };
 
@@ -138,37 +176,43 @@ export const titlesCollector = defineCollector({
   name: 'titles',
   sees: { subject: 'roles and lock waits', hides: 'faults' },
   // Most runs send no command.
-  everyMs: ALERT_MS,
+  everyMs: MATCHED_INTERVAL_MS,
   // A match counts only after `LASTING_MS`, so slower polling would report a lock wait too late.
   maySlowDown: ({ readings }) => readings.length === 0,
-  isDue: (_, before) => before === undefined,
+  isDue: (_, previous) => previous === undefined,
   // The risk of an action depends on which member is the primary now.
   dueAt: ['plan', 'send'],
   maxWaitMs: 5000,
   keepsState: true,
   newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
   read: async ({ shell, clock, cluster, node, topology, snapshot, plans }, state) => {
-    const watched = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
+    const watchedUnits = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
       const rules = serviceByUnit(topology, unit.unit)?.titles;
-      const isAwaited = cluster !== undefined && isAwaitedOn(assessmentOf(cluster), node.name, unit);
-      return rules ? { unit, rules, isAwaited } : [];
+      const delaysRequests =
+        cluster !== undefined && causesHarmfulDelay(assessmentOf(cluster), node.name, unit);
+      return rules ? { unit, rules, delaysRequests } : [];
     });
-    if (watched.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
-    const invocations = watched.map(({ unit }) => unit.invocation).join();
+    if (watchedUnits.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
+    const invocations = watchedUnits.map(({ unit }) => unit.invocation).join();
     const isNewRun = invocations !== state.invocations;
     if (!isNewRun && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
     const isFirst = !cluster?.facts.titles.get(node.name)?.length;
-    const endMs = clock.monotonic() + LASTING_MS + ALERT_MS;
+    const endMs = clock.monotonic() + LASTING_MS + MATCHED_INTERVAL_MS;
     for (;;) {
-      const ran = await shell.run(titlesCommand(watched), { isShared: true });
-      if (!ran.ok) return undefined;
-      const { isMatched, isOpen } = applyRules(watched, parseProcesses(ran.stdout), state, clock.now());
+      const result = await shell.run(titlesCommand(watchedUnits), { isShared: true });
+      if (!result.ok) return undefined;
+      const { isMatched, isPending } = applyRules(
+        watchedUnits,
+        parseProcesses(result.stdout),
+        state,
+        clock.now(),
+      );
       state.invocations = invocations;
       // The processes of a new run may be too young to show its role.
-      state.dueMs = isMatched || isNewRun ? 0 : clock.monotonic() + CALM_MS;
+      state.dueMs = isMatched || isNewRun ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;
       // A title has no timestamp, so the first reading is repeated until each match ends or has lasted long enough.
-      if (!isFirst || !isOpen || clock.monotonic() > endMs || shell.signal.aborted) return state.readings;
-      await pause(ALERT_MS / 2, shell.signal);
+      if (!isFirst || !isPending || clock.monotonic() > endMs || shell.signal.aborted) return state.readings;
+      await pause(MATCHED_INTERVAL_MS / 2, shell.signal);
     }
   },
 });

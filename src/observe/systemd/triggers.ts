@@ -23,7 +23,7 @@ const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
 const REPEATS = /^Timers\w+=\{ (?:OnUnit|OnCalendar=(?:[A-Z]\S* )?[\d :~-]*[*.,/])/u;
 
 /** The longest time between two runs by this setting of a timer, ms. */
-const everyOf = (line: string): readonly number[] => {
+const intervalsOf = (line: string): readonly number[] => {
   const ms = spanMs(AFTER_START.exec(line)?.[1]);
   if (ms !== undefined) return [ms];
   const [, weekdays, hours, minutes] = CALENDAR.exec(line) ?? [];
@@ -42,7 +42,7 @@ const triggerOf = (lines: readonly string[]): TriggerUnit | undefined => {
   const properties = new Map(pairsIn(lines));
   const [unit, active, sub = ''] = ['Id', 'ActiveState', 'SubState'].map((name) => properties.get(name));
   if (!unit || !active) return undefined;
-  const every = lines.flatMap(everyOf);
+  const intervalsMs = lines.flatMap(intervalsOf);
   const date = sanitiseLine(properties.get('NextElapseUSecRealtime') ?? '', DATE_CHARS);
   return {
     unit,
@@ -52,7 +52,7 @@ const triggerOf = (lines: readonly string[]): TriggerUnit | undefined => {
     lastMs: spanMs(properties.get('LastTriggerUSecMonotonic')) || undefined,
     nextMs: spanMs(properties.get('NextElapseUSecMonotonic')) || undefined,
     nextDate: /\d/u.test(date) ? date : undefined,
-    ...(every.length > 0 && { everyMs: Math.min(...every) }),
+    ...(intervalsMs.length > 0 && { everyMs: Math.min(...intervalsMs) }),
   };
 };
 
@@ -67,12 +67,12 @@ export const triggerNames = (
   ...new Set(units.flatMap(({ triggers = [] }) => triggers.filter(isWanted).map(({ unit }) => unit))),
 ];
 
-/** Returns the units with each trigger replaced by its state from `known`, where there is one. */
+/** Returns the units with each trigger replaced by its state from `triggerStates`, where there is one. */
 export const withTriggers = (
   units: readonly UnitFacts[],
-  known: readonly TriggerUnit[],
+  triggerStates: readonly TriggerUnit[],
 ): readonly UnitFacts[] => {
-  const byName = new Map(known.map((trigger) => [trigger.unit, trigger]));
+  const byName = new Map(triggerStates.map((trigger) => [trigger.unit, trigger]));
   return units.map((unit) =>
     unit.triggers === undefined
       ? unit

@@ -53,10 +53,10 @@ const changeOf = (text: string): UnitRecord['change'] | undefined => {
 export const parseChanges = (records: readonly JournalRecord[], units: UnitSet): readonly UnitRecord[] => {
   const entries = entriesOf(records.toReversed(), { has: (unit) => unit === JOURNALD || units.has(unit) });
   return entries.flatMap(({ line, atUs, monotonicUs, boot }, index): readonly UnitRecord[] => {
-    const before = entries[index - 1]?.boot;
+    const previousBoot = entries[index - 1]?.boot;
     const time = { atUs, monotonicUs, boot };
     // The monotonic clock of a container is that of its host, which may have run for long.
-    const isNewBoot = before === undefined ? (monotonicUs ?? BOOT_US) < BOOT_US : before !== boot;
+    const isNewBoot = previousBoot === undefined ? (monotonicUs ?? BOOT_US) < BOOT_US : previousBoot !== boot;
     if (line.unit === JOURNALD) {
       return isNewBoot && BOOTED.test(line.text) ? [{ ...time, change: { kind: 'booted' } }] : [];
     }
@@ -76,7 +76,7 @@ export const changesQuery = (units: readonly UnitName[], withinMs: number): Jour
 });
 
 /** If the `records` have reached their query's limit, this prepends a `cut` marker for the unread older changes. */
-const withCut = (
+const withTruncationMarker = (
   records: readonly JournalRecord[],
   changes: readonly UnitRecord[],
 ): readonly UnitRecord[] => {
@@ -91,9 +91,9 @@ export const unitHistoryCollector = defineCollector({
   name: 'journal',
   dueAt: ['past'],
   isOptIn: true,
-  read: async ({ shell, snapshot, units: watched, withinMs, sudo, isOnce }) => {
+  read: async ({ shell, snapshot, units: watchedUnits, withinMs, sudo, isOnce }) => {
     if (snapshot === undefined || withinMs === undefined) return undefined;
-    const units = realNames(snapshot, watched);
+    const units = realNames(snapshot, watchedUnits);
     const query = { ...changesQuery(units, withinMs), sudo };
     const watchedRecords = await queryJournal(shell, query);
     // The failures have a query of their own, so that a watched unit in a restart loop does not displace them.
@@ -103,12 +103,15 @@ export const unitHistoryCollector = defineCollector({
     const failures = parseChanges(allFailures, { has: isUnitName }).filter(
       ({ change }) => change.kind === 'failed',
     );
-    const others = withCut(allFailures, failures).filter(
+    const otherFailures = withTruncationMarker(allFailures, failures).filter(
       ({ unit }) => unit === undefined || !units.includes(unit),
     );
-    const all = [...withCut(watchedRecords, parseChanges(watchedRecords, new Set(units))), ...others];
-    if (others.length > 0) all.sort((one, other) => one.atUs - other.atUs);
-    const records = all.map((record) => asWatched(snapshot, record));
+    const changes = [
+      ...withTruncationMarker(watchedRecords, parseChanges(watchedRecords, new Set(units))),
+      ...otherFailures,
+    ];
+    if (otherFailures.length > 0) changes.sort((a, b) => a.atUs - b.atUs);
+    const records = changes.map((record) => asWatched(snapshot, record));
     return { kind: 'view', data: { journal: { records, snapshot } } };
   },
 });

@@ -30,9 +30,9 @@ export const CONTENTS_PARTS = {
 
 const processesIn = (lines: Lines) =>
   lines.flatMap((line) => {
-    const [start, pid, parent, seconds, unit] = /^ *(\d+) +(\d+) +(\d+) (\S+) +/u.exec(line) ?? [];
-    if (start === undefined) return [];
-    const name = sanitiseLine(line.slice(start.length).trimEnd(), NAME_CHARS);
+    const [columns, pid, parent, seconds, unit] = /^ *(\d+) +(\d+) +(\d+) (\S+) +/u.exec(line) ?? [];
+    if (columns === undefined) return [];
+    const name = sanitiseLine(line.slice(columns.length).trimEnd(), NAME_CHARS);
     return { pid: Number(pid), parent: Number(parent), seconds: Number(seconds), unit, name };
   });
 
@@ -56,32 +56,32 @@ export const parseContents = (
   parts: Readonly<Record<keyof typeof CONTENTS_PARTS, Lines>>,
   units: readonly UnitFacts[],
 ): readonly UnitContents[] => {
-  const running = units.filter(hasProcesses);
-  const names = running.map(({ unit }) => unit);
+  const runningUnits = units.filter(hasProcesses);
+  const names = runningUnits.map(({ unit }) => unit);
   const processes = Map.groupBy(processesIn(parts.processes), ({ unit }) => unit);
   const sockets = Map.groupBy(socketPathsIn(parts.sockets), (path) => soleOwner(path, names));
-  const listening = socketsIn(parts.sockets.filter((line) => line.startsWith('tcp')))
+  const listeningUnits = socketsIn(parts.sockets.filter((line) => line.startsWith('tcp')))
     .filter((socket) => !isLoopback(socket))
     // systemd holds the socket of a service that it starts on demand.
     .map(({ unit }) => unit?.replace(/\.socket$/u, '.service'));
-  return running.map(({ unit, id = unit, invocation, mainPid }) => {
-    const own = processes.get(id) ?? [];
-    const pids = new Set(own.map(({ pid }) => pid));
-    const detached = own.filter(
+  return runningUnits.map(({ unit, id = unit, invocation, mainPid }) => {
+    const unitProcesses = processes.get(id) ?? [];
+    const pids = new Set(unitProcesses.map(({ pid }) => pid));
+    const detached = unitProcesses.filter(
       ({ pid, parent, seconds }) => pid !== mainPid && !pids.has(parent) && seconds >= LASTING_SECONDS,
     );
     return {
       unit,
       invocation,
-      programs: distinctNames(own),
+      programs: distinctNames(unitProcesses),
       detached: distinctNames(detached),
-      listensOnNetwork: listening.includes(id),
+      listensOnNetwork: listeningUnits.includes(id),
       sockets: sockets.get(unit) ?? [],
     };
   });
 };
 
-/** Answers even if the node does not, so that an earlier answer never outlasts a failed reading. */
+/** Returns an empty result if the node does not respond, so that an earlier result never outlasts a failed reading. */
 export const unitContentsCollector = defineCollector({
   name: 'unitContents',
   dueAt: ['plan', 'send', 'peer-action'],

@@ -33,14 +33,14 @@ const COMMAND_END =
   / ; ignore_errors=no ; (?:[^;]{1,100} ; ){3}code=(exited|killed|dumped) ; status=(\d{1,3})(?:\/\w{0,20})? \}$/u;
 
 /** The table row for the first failed command of a setting. Its arguments are dropped, because they may be passwords. */
-const firstFailed = (setting: string) => {
+const failedCommandProperty = (setting: string) => {
   const parse = (_: unknown, commands: Lines): FailedCommand | undefined =>
     commands.flatMap((command) => {
       const path = /^\{ path=(\S+) /u.exec(command)?.[1];
-      const [, how = '', status = '0'] = COMMAND_END.exec(command) ?? [];
+      const [, exitKind = '', status = '0'] = COMMAND_END.exec(command) ?? [];
       if (path === undefined || Number(status) === 0) return [];
       const program = sanitiseLine(path.slice(path.lastIndexOf('/') + 1), PROGRAM_CHARS);
-      return { setting, program, exitHow: EXIT_HOW[how] ?? 0, exitCode: Number(status) };
+      return { setting, program, exitHow: EXIT_HOW[exitKind] ?? 0, exitCode: Number(status) };
     })[0];
   return [setting, parse] as const;
 };
@@ -58,10 +58,10 @@ const DETAILS = {
   peak: ['MemoryPeak', positive],
   high: ['MemoryHigh', positive],
   limit: ['MemoryMax', positive],
-  startPre: firstFailed('ExecStartPre'),
-  startPost: firstFailed('ExecStartPost'),
-  stop: firstFailed('ExecStop'),
-  stopPost: firstFailed('ExecStopPost'),
+  startPre: failedCommandProperty('ExecStartPre'),
+  startPost: failedCommandProperty('ExecStartPost'),
+  stop: failedCommandProperty('ExecStop'),
+  stopPost: failedCommandProperty('ExecStopPost'),
 } as const;
 
 type Details = Pick<UnitFacts, 'memory' | 'failedCommand'>;
@@ -72,13 +72,13 @@ const memoryUseOf = ({ used, peak, limit, high }: Partial<DetailFields> = {}): M
     Object.entries({ used, peak, limit, high }).filter(([, bytes]) => bytes && Number.isSafeInteger(bytes)),
   );
 
-const detailsOf = (unit: UnitName, found: ReadonlyMap<string, DetailFields>): Details => {
-  const { slices = [], startPre, startPost, stop, stopPost } = found.get(unit) ?? {};
+const detailsOf = (unit: UnitName, fieldsByUnit: ReadonlyMap<string, DetailFields>): Details => {
+  const { slices = [], startPre, startPost, stop, stopPost } = fieldsByUnit.get(unit) ?? {};
   const [slice] = slices
-    .map((name) => ({ ...memoryUseOf(found.get(name)), name }))
+    .map((name) => ({ ...memoryUseOf(fieldsByUnit.get(name)), name }))
     .filter(({ limit }) => limit !== undefined)
-    .toSorted((one, other) => Number(one.limit) - Number(other.limit));
-  const memory = { ...memoryUseOf(found.get(unit)), ...(slice && { slice }) };
+    .toSorted((a, b) => Number(a.limit) - Number(b.limit));
+  const memory = { ...memoryUseOf(fieldsByUnit.get(unit)), ...(slice && { slice }) };
   const failedCommand = startPre ?? startPost ?? stop ?? stopPost;
   return { memory: Object.keys(memory).length > 0 ? memory : undefined, failedCommand };
 };
@@ -86,12 +86,14 @@ const detailsOf = (unit: UnitName, found: ReadonlyMap<string, DetailFields>): De
 /** Whether the unit has failed although its main process never ran, exited with 0, or was stopped by systemd. */
 const hasOtherCommandFailed = ({ result, exitHow, exitCode }: UnitFacts): boolean =>
   hasCommandFailed({ result }) &&
-  (exitHow === undefined || (exitHow === 1 && exitCode === 0) || (exitHow === 2 && exitCode === SIGTERM));
+  (exitHow === undefined ||
+    (exitHow === EXIT_HOW.exited && exitCode === 0) ||
+    (exitHow === EXIT_HOW.killed && exitCode === SIGTERM));
 
-const needsMemory = (facts: UnitFacts, unhealthy: readonly UnitName[]): boolean =>
-  ranOutOfMemory(facts) || unhealthy.includes(facts.unit);
+const needsMemory = (facts: UnitFacts, unhealthyNames: readonly UnitName[]): boolean =>
+  ranOutOfMemory(facts) || unhealthyNames.includes(facts.unit);
 
-const stateOf = ({ unit, invocation, active, result }: UnitFacts) =>
+const cacheKeyOf = ({ unit, invocation, active, result }: UnitFacts) =>
   `${unit} ${invocation} ${active} ${result}`;
 
 /** The units of a node's degraded, late or down instances. Of an instance with several, the worst is listed. */
@@ -105,41 +107,46 @@ export const unhealthyUnits = (cluster: Cluster | undefined, node: NodeName): re
 
 /** Creates the cache of details for one node. Both methods take a snapshot, and the result of `unhealthyUnits`. */
 export const createUnitDetails = (clock: Pick<Clock, 'monotonic'>) => {
-  /** Keyed by `stateOf`. */
+  /** Keyed by `cacheKeyOf`. */
   let cache = new Map<string, Details & { readonly readMs: number }>();
   return {
     /** Reads what is missing or outdated. If the node does not answer, the next call tries again. */
-    read: async (shell: NodeShell, { units }: NodeUnits, unhealthy: readonly UnitName[]): Promise<void> => {
+    read: async (
+      shell: NodeShell,
+      { units }: NodeUnits,
+      unhealthyNames: readonly UnitName[],
+    ): Promise<void> => {
       const readMs = clock.monotonic();
-      const due = units.filter((facts) => {
-        if (isUserUnit(facts.unit) || !(needsMemory(facts, unhealthy) || hasOtherCommandFailed(facts)))
+      const dueUnits = units.filter((facts) => {
+        if (isUserUnit(facts.unit) || !(needsMemory(facts, unhealthyNames) || hasOtherCommandFailed(facts)))
           return false;
-        const cached = cache.get(stateOf(facts));
+        const cached = cache.get(cacheKeyOf(facts));
         return cached === undefined || (isRunning(facts) && readMs - cached.readMs >= REFRESH_MS);
       });
-      if (due.length === 0) return;
+      if (dueUnits.length === 0) return;
       const { found, failure } = await showUnits(shell, DETAILS, [
-        ...due.map(({ unit }) => unit),
+        ...dueUnits.map(({ unit }) => unit),
         SYSTEM_SLICE,
       ]);
       if (failure !== undefined) return;
       const slices = new Set([...found.values()].flatMap((fields) => fields.slices));
-      const others = await showUnits(shell, DETAILS, [...slices.difference(found)]);
-      const all = new Map([...found, ...others.found]);
-      const states = new Set(units.map(stateOf));
+      const sliceResult = await showUnits(shell, DETAILS, [...slices.difference(found)]);
+      const fieldsByName = new Map([...found, ...sliceResult.found]);
+      const states = new Set(units.map(cacheKeyOf));
       cache = new Map([...cache].filter(([state]) => states.has(state)));
-      for (const facts of due) cache.set(stateOf(facts), { ...detailsOf(facts.unit, all), readMs });
+      for (const facts of dueUnits)
+        cache.set(cacheKeyOf(facts), { ...detailsOf(facts.unit, fieldsByName), readMs });
     },
-    addTo: (snapshot: NodeUnits, unhealthy: readonly UnitName[]): NodeUnits => ({
+    addTo: (snapshot: NodeUnits, unhealthyNames: readonly UnitName[]): NodeUnits => ({
       ...snapshot,
       units:
         cache.size === 0
           ? snapshot.units
           : snapshot.units.map((facts) => {
-              const { memory, failedCommand } = cache.get(stateOf(facts)) ?? {};
+              const { memory, failedCommand } = cache.get(cacheKeyOf(facts)) ?? {};
               return {
                 ...facts,
-                ...(memory && needsMemory(facts, unhealthy) && { memory }),
+                ...(memory && needsMemory(facts, unhealthyNames) && { memory }),
                 ...(failedCommand && hasOtherCommandFailed(facts) && { failedCommand }),
               };
             }),

@@ -40,8 +40,10 @@ const programOf = (command = ''): string | undefined => {
   if (!INTERPRETER.test(baseName(path))) return path;
   // With inline code (-c, -e) or a module (-m), a path among the arguments need not be the program.
   const isCode = / -[cem] /u.test(argv);
-  const paths = pathsIn(argv.slice(argv.indexOf(' ') + 1)).filter((one) => one !== path);
-  return paths.find((one) => (isCode ? /\/s?bin\//u.test(one) : !isConfiguration(one))) ?? path;
+  const paths = pathsIn(argv.slice(argv.indexOf(' ') + 1)).filter((argument) => argument !== path);
+  return (
+    paths.find((argument) => (isCode ? /\/s?bin\//u.test(argument) : !isConfiguration(argument))) ?? path
+  );
 };
 
 /** Other arguments are data, sockets and logs, which differ from node to node anyway. */
@@ -52,7 +54,7 @@ const isConfiguration = (path: string): boolean =>
 export const unitFilesOf = (unit: Fields<typeof FILE_PROPERTIES> & { id: string }) => {
   // The paths of a unit with its own root are not those of the node.
   const program = unit.rootDirectory || unit.rootImage ? undefined : programOf(unit.execStart[0]);
-  const named = [
+  const configPaths = [
     ...unit.environmentFiles.flatMap(pathsIn),
     ...[...unit.execStart, ...unit.execStartPre, ...unit.environment]
       .flatMap(pathsIn)
@@ -66,7 +68,7 @@ export const unitFilesOf = (unit: Fields<typeof FILE_PROPERTIES> & { id: string 
     dropIns: pathsIn(unit.dropInPaths.replaceAll(NIX_UNITS, '/etc/systemd/system/')).slice(0, PATHS_MAX),
     program,
     /** The configuration files and folders that the unit names. */
-    named: [...new Set(named)].filter((path) => path !== program).slice(0, PATHS_MAX),
+    named: [...new Set(configPaths)].filter((path) => path !== program).slice(0, PATHS_MAX),
     /** When the running main process started, on the node's monotonic clock, ms. */
     startedMs: unit.mainPid && unit.mainStartedMs,
   };
@@ -86,8 +88,8 @@ export const ownEntries = (
     .filter((name) => !INTERPRETER.test(name))
     .flatMap((name) => [...name.split(/[.@]/u, 1), ...name.split(/[-.@]/u, 1)])
     .filter((name) => name !== 'systemd' && name !== '');
-  const found = inEtc.filter((path) => names.includes(path.slice('/etc/'.length).split('.', 1)[0] ?? ''));
-  return [...new Set(found)].slice(0, PATHS_MAX);
+  const entries = inEtc.filter((path) => names.includes(path.slice('/etc/'.length).split('.', 1)[0] ?? ''));
+  return [...new Set(entries)].slice(0, PATHS_MAX);
 };
 
 /** Whether the path is a backup or temporary copy, as editors and package managers leave them. No program reads it. */
@@ -95,7 +97,7 @@ export const isLeftOver = (path: string): boolean =>
   /(?:[~-]|\.(?:bak|old|orig|save|tmp|sw[a-p]|dpkg-[a-z]{3,6}|ucf-[a-z]{3,4}|rpm[a-z]{3,4}))$/u.test(path);
 
 /** Splits a full package name such as nginx-core-1.20.1-14.el9.x86_64. */
-export const splitRpmName = (full: string): readonly [name: string, version: string] => {
-  const pieces = full.replace(/\.\w{1,20}$/u, '').split('-');
+export const splitRpmName = (fullName: string): readonly [name: string, version: string] => {
+  const pieces = fullName.replace(/\.\w{1,20}$/u, '').split('-');
   return [pieces.slice(0, -2).join('-'), pieces.slice(-2).join('-')];
 };

@@ -59,13 +59,13 @@ const FILES_REUSES = 60;
 const CPU_SAMPLES = 8;
 
 const NAME_CHARS = 256;
-const WORD_CHARS = 24;
+const STATE_CHARS = 24;
 
 /** When a timer elapses next. A timer may both count from the boot and follow a calendar; the earlier time applies. */
 const nextElapseMs = (timer: Fields<typeof PROPERTIES>): number | undefined => {
   const bootMs = Number(timer.changedAtMs) - Number(timer.changedAfterBootMs);
   const times = [timer.nextAtMs, timer.nextAfterBootMs && bootMs + timer.nextAfterBootMs];
-  return times.flatMap((atMs) => atMs || []).toSorted((one, other) => one - other)[0];
+  return times.flatMap((atMs) => atMs || []).toSorted((a, b) => a - b)[0];
 };
 
 const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
@@ -80,8 +80,8 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
     const fields = byName.get(name) ?? parseFields(PROPERTIES, []);
     return {
       unit: sanitiseLine(name, NAME_CHARS),
-      active: sanitiseLine(active, WORD_CHARS),
-      sub: sanitiseLine(sub, WORD_CHARS),
+      active: sanitiseLine(active, STATE_CHARS),
+      sub: sanitiseLine(sub, STATE_CHARS),
       // systemd-run uses the command line as the description.
       description: sanitiseMessage(fields.description, NAME_CHARS),
       isWatchable: isUnitName(name),
@@ -93,7 +93,7 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
       cpuMs: isFailed || isInactive({ active }) ? undefined : fields.cpuMs,
     };
   });
-  return [...new Map(units.map((one) => [one.unit, one])).values()];
+  return [...new Map(units.map((row) => [row.unit, row])).values()];
 };
 
 /** Sums the resident memory of each unit's processes in bytes, for nodes on which systemd does not count memory. */
@@ -107,41 +107,58 @@ const parseRss = (stdout: string): ReadonlyMap<string, number> => {
   return sums;
 };
 
+/** Adds the CPU usage since the previous list, and takes the memory from `rss` where systemd reports none. */
+const withUsage = (
+  units: readonly ListedUnit[],
+  rss: ReadonlyMap<string, number>,
+  lastList: UnitList | undefined,
+  atMs: number,
+): readonly ListedUnit[] => {
+  const previousByName = new Map(lastList?.units.map((row) => [row.unit, row]));
+  const elapsedMs = atMs - (lastList?.atMs ?? 0);
+  return units.map((row) => {
+    const { cpuMs: previousCpuMs = Number.NaN, cpu = [] } = previousByName.get(row.unit) ?? {};
+    const percent = (100 * ((row.cpuMs ?? Number.NaN) - previousCpuMs)) / elapsedMs;
+    const bytes = row.bytes ?? rss.get(row.unit);
+    return { ...row, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
+  });
+};
+
+/** Sorts failed units first, then by memory, and inactive units last. */
+const byImportance = (a: ListedUnit, b: ListedUnit): number => {
+  const weightOf = (unit: ListedUnit): number => (isInactive(unit) ? -1 : (unit.bytes ?? 0));
+  return Number(hasFailed(b)) - Number(hasFailed(a)) || weightOf(b) - weightOf(a);
+};
+
 /** Reads the list. Above `maxUnits`, the failed units and those with the most memory are kept. Never rejects. */
 export const askUnitList = async (
   run: Pick<CollectorRun, 'shell' | 'clock' | 'maxUnits' | 'lastList'>,
 ): Promise<UnitList> => {
-  const { shell, clock, maxUnits = Infinity, lastList: before } = run;
+  const { shell, clock, maxUnits = Infinity, lastList } = run;
   const atMs = clock.monotonic();
   const { status, parts, ran } = await shell.parts(UNIT_LIST_PARTS);
   const times = { atMs, tookMs: clock.monotonic() - atMs };
   if (!ran.ok || parts.list.length === 0)
     return { ...times, units: [], lack: ran.ok && status === 'not-run' ? 'refused' : 'no answer' };
-  const { names: known = [], reuses = 1 } = before?.files ?? {};
-  const files = reuses > 0 ? undefined : await shell.run(FILES_COMMAND);
-  const names = files?.ok ? linesOf(files.stdout).flatMap((line) => line.split(' ', 1)) : known;
+  const { names: cachedNames = [], reuses = 1 } = lastList?.files ?? {};
+  const filesResult = reuses > 0 ? undefined : await shell.run(FILES_COMMAND);
+  const names = filesResult?.ok
+    ? linesOf(filesResult.stdout).flatMap((line) => line.split(' ', 1))
+    : cachedNames;
   // Only a complete list proves that the other units are inactive.
-  const unloaded = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
-  const found = parseUnits([...unloaded, ...parts.list], parts.details);
+  const unloadedLines = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
+  const listedUnits = parseUnits([...unloadedLines, ...parts.list], parts.details);
   // If ps has listed nothing before, it is not run again.
-  const asksPs = found.every(({ bytes }) => bytes === undefined) && before?.isRss !== false;
-  const ps = asksPs ? await shell.run(RSS_COMMAND) : undefined;
-  const rss = parseRss(ps?.ok && !ps.truncated ? ps.stdout : '');
-  const earlier = new Map(before?.units.map((listed) => [listed.unit, listed]));
-  const units = found.map((listed) => {
-    const { cpuMs = Number.NaN, cpu = [] } = earlier.get(listed.unit) ?? {};
-    const percent = (100 * ((listed.cpuMs ?? Number.NaN) - cpuMs)) / (atMs - (before?.atMs ?? 0));
-    const bytes = listed.bytes ?? rss.get(listed.unit);
-    return { ...listed, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
-  });
-  const weigh = (one: ListedUnit): number => (isInactive(one) ? -1 : (one.bytes ?? 0));
-  units.sort((a, b) => Number(hasFailed(b)) - Number(hasFailed(a)) || weigh(b) - weigh(a));
+  const needsPs = listedUnits.every(({ bytes }) => bytes === undefined) && lastList?.isRss !== false;
+  const psResult = needsPs ? await shell.run(RSS_COMMAND) : undefined;
+  const rss = parseRss(psResult?.ok && !psResult.truncated ? psResult.stdout : '');
+  const units = withUsage(listedUnits, rss, lastList, atMs).toSorted(byImportance);
   return {
     ...times,
-    files: { names, reuses: files ? FILES_REUSES : reuses - 1 },
+    files: { names, reuses: filesResult ? FILES_REUSES : reuses - 1 },
     units: units.slice(0, maxUnits),
     isCut: ran.truncated || units.length > maxUnits,
-    ...(ps?.ok !== false && { isRss: rss.size > 0 }),
+    ...(psResult?.ok !== false && { isRss: rss.size > 0 }),
   };
 };
 

@@ -56,8 +56,8 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
     if (load === undefined || active === undefined) return [];
     const values = SETTINGS.flatMap((name) => {
       const list = fields[name] ?? [];
-      const qualified = isUserUnit(unit) && name in DEPENDENCIES ? list.map(userUnit) : list;
-      return list.length === 0 ? [] : [[name, qualified] as const];
+      const qualifiedValues = isUserUnit(unit) && name in DEPENDENCIES ? list.map(userUnit) : list;
+      return list.length === 0 ? [] : [[name, qualifiedValues] as const];
     });
     const isActive = !isInactive({ active }) && !hasFailed({ active });
     // systemd also prints `ConditionResult=no` for a unit that it has never tried to start.
@@ -75,26 +75,31 @@ export const askUnitSettings = async (
   roots: readonly UnitName[],
 ): Promise<readonly UnitSettings[]> => {
   const allJobs = roots.flatMap((unit) => (isPattern(unit) ? [] : JOB_TYPES.map((type) => ({ unit, type }))));
-  const known = new Map<UnitName, UnitSettings>();
-  const asked = new Set<UnitName>();
+  const settingsByUnit = new Map<UnitName, UnitSettings>();
+  const queriedUnits = new Set<UnitName>();
   for (let round = 0; round < MAX_ROUNDS; round += 1) {
-    const { jobs, unread } = propagate(allJobs, (unit) => known.get(unit));
+    const { jobs, unread } = propagate(allJobs, (unit) => settingsByUnit.get(unit));
     const neighbours = jobs.flatMap(({ unit }) =>
-      (['Requisite', 'UpheldBy', 'TriggeredBy'] as const).flatMap((name) => valuesOf(known.get(unit), name)),
+      (['Requisite', 'UpheldBy', 'TriggeredBy'] as const).flatMap((name) =>
+        valuesOf(settingsByUnit.get(unit), name),
+      ),
     );
-    const units = [...new Set([...unread, ...neighbours]).difference(asked)].slice(0, MAX_UNITS - asked.size);
+    const units = [...new Set([...unread, ...neighbours]).difference(queriedUnits)].slice(
+      0,
+      MAX_UNITS - queriedUnits.size,
+    );
     if (units.length === 0) break;
-    for (const unit of units) asked.add(unit);
-    for (const settings of await readSettings(run, units)) known.set(settings.unit, settings);
+    for (const unit of units) queriedUnits.add(unit);
+    for (const settings of await readSettings(run, units)) settingsByUnit.set(settings.unit, settings);
   }
-  for (const [unit, settings] of known) {
+  for (const [unit, settings] of settingsByUnit) {
     const scopePattern = WORKLOAD_SCOPES.get(unit);
     if (scopePattern === undefined) continue;
-    const ran = await run.shell.run(showCommand({}, [scopePattern]));
-    const scopes = linesOf(ran.ok ? ran.stdout : '').flatMap((line) => parseBlocks({}, [line]));
-    known.set(unit, { ...settings, workloads: scopes.flatMap(({ id }) => valuesIn(id)).toSorted() });
+    const result = await run.shell.run(showCommand({}, [scopePattern]));
+    const scopes = linesOf(result.ok ? result.stdout : '').flatMap((line) => parseBlocks({}, [line]));
+    settingsByUnit.set(unit, { ...settings, workloads: scopes.flatMap(({ id }) => valuesIn(id)).toSorted() });
   }
-  return [...known.values()];
+  return [...settingsByUnit.values()];
 };
 
 export const unitSettingsCollector = defineCollector({
@@ -107,8 +112,8 @@ export const unitSettingsCollector = defineCollector({
   limits: { timeoutMs: 10_000, isShared: true },
   read: async (run) => {
     const { node, units, cluster, plans = [] } = run;
-    const before = cluster?.facts.unitSettings.get(node.name);
-    if (before === undefined && plans.length === 0) return undefined;
+    const previous = cluster?.facts.unitSettings.get(node.name);
+    if (previous === undefined && plans.length === 0) return undefined;
     const roots = [...units, ...plans.flatMap((plan) => plan.units)];
     const settings = await askUnitSettings(run, roots);
     // An empty answer lets a plan know that the settings could not be read.

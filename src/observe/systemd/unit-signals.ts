@@ -12,7 +12,9 @@ const INVOCATION_BYTES = 16;
 /** How many job ends are kept per unit between two drains; the newest stay. */
 const ENDS_KEPT = 8;
 const RESULT_CHARS = 40;
-const WANTED: ReadonlySet<string> = new Set(Object.values(STATE_PROPERTIES).map(([property]) => property));
+const WANTED_PROPERTIES: ReadonlySet<string> = new Set(
+  Object.values(STATE_PROPERTIES).map(([property]) => property),
+);
 
 /** Converts a value from the bus to text that parses like that of `systemctl show`; undefined for unused types. */
 export const propertyText = (name: string, value: unknown): string | undefined => {
@@ -69,27 +71,27 @@ export class UnitSignals {
   }
 
   /**
-   * Applies all changes since the last drain to the `known` facts. The state of a unit without known facts is not
-   * reported. `moved` has the units whose `runState` has changed.
+   * Applies all changes since the last drain to the `factsOf` facts. The state of a unit without known facts is not
+   * reported. The result also names the units whose `runState` has changed.
    */
-  drain(atMs: number, known: (unit: UnitName) => UnitFacts | undefined) {
+  drain(atMs: number, factsOf: (unit: UnitName) => UnitFacts | undefined) {
     const pending = this.#pending;
     this.#pending = new Map();
     const observations: Observation[] = [];
-    const moved = new Set<UnitName>();
+    const changedUnits = new Set<UnitName>();
     const node = this.#node;
     for (const [unit, { changed, ends }] of pending) {
-      const before = known(unit);
+      const previous = factsOf(unit);
       // A replaced job ends after its replacement has begun, so only the end of the current job clears it.
-      if (!changed.has('Job') && ends.some(({ id }) => id === before?.job)) changed.set('Job', '');
-      if (before !== undefined && changed.size > 0) {
-        const after = withProperties(before, changed);
-        observations.push({ kind: 'unit', node, atMs, unit: after });
-        if (runState(before) !== runState(after)) moved.add(unit);
+      if (!changed.has('Job') && ends.some(({ id }) => id === previous?.job)) changed.set('Job', '');
+      if (previous !== undefined && changed.size > 0) {
+        const updated = withProperties(previous, changed);
+        observations.push({ kind: 'unit', node, atMs, unit: updated });
+        if (runState(previous) !== runState(updated)) changedUnits.add(unit);
       }
       for (const end of ends) observations.push({ kind: 'job-end', node, end: { ...end, atMs } });
     }
-    return { observations, moved };
+    return { observations, moved: changedUnits };
   }
 
   #pendingOf(unit: UnitName): Pending {
@@ -103,7 +105,7 @@ export class UnitSignals {
     for (const entry of Array.isArray(dict) ? dict : []) {
       // The sender chooses the signature, so the entry and its variant may have any type.
       const [name, variant] = Array.isArray(entry) ? entry : [];
-      const text = WANTED.has(name) ? propertyText(name, variant?.[1]?.[0]) : undefined;
+      const text = WANTED_PROPERTIES.has(name) ? propertyText(name, variant?.[1]?.[0]) : undefined;
       if (text !== undefined) changed.set(name, text);
     }
   }

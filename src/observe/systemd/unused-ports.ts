@@ -9,7 +9,7 @@ import { parseSocketTable } from './sockets.ts';
 export const ABANDONED_COMMAND = 'ss -H -n -t -e state listening state close-wait'.split(' ');
 
 /** Each discovery leaves at most one connection, but several may run at once. More are clients that have given up. */
-const OWN_CONNECTIONS_MAX = 3;
+const PROBES_MAX = 3;
 /** Clients that reach an unused port by mistake, such as a port scanner. */
 const STRAY_CLIENTS_MAX = 2;
 
@@ -32,7 +32,7 @@ const isEmpty = ({ receiveQueue }: { readonly receiveQueue: number }): boolean =
  */
 export const waitingProbesOf = (lines: Lines, port: number): readonly number[] => {
   const abandoned = abandonedAt(lines, port);
-  if (abandoned.length > OWN_CONNECTIONS_MAX + STRAY_CLIENTS_MAX) return [];
+  if (abandoned.length > PROBES_MAX + STRAY_CLIENTS_MAX) return [];
   return abandoned.filter(isEmpty).flatMap(({ peer }) => peer?.port ?? []);
 };
 
@@ -42,5 +42,5 @@ export const queueContentOf = (lines: Lines, port: number): QueueContent => {
   const length = rows.reduce((sum, { peer, receiveQueue }) => sum + (peer ? 0 : receiveQueue), 0);
   if (length === 0) return 'empty';
   const probes = abandonedAt(lines, port).filter(isEmpty);
-  return length <= Math.min(probes.length, OWN_CONNECTIONS_MAX) ? 'probes' : 'clients';
+  return length <= Math.min(probes.length, PROBES_MAX) ? 'probes' : 'clients';
 };

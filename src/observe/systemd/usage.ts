@@ -16,28 +16,32 @@ type UsageSample = {
   readonly usage: UnitUsage;
 };
 
-/** Keeps the previous figure while the new one is within `slack` of it. */
-const steadied = (now: number, before: number | undefined, slack: number): number =>
-  before !== undefined && Math.abs(now - before) <= slack ? before : now;
+/** Keeps the previous figure while the new one is within `tolerance` of it. */
+const withHysteresis = (current: number, previous: number | undefined, tolerance: number): number =>
+  previous !== undefined && Math.abs(current - previous) <= tolerance ? previous : current;
 
 const cpuOf = (
   cpuMs: number | undefined,
   atMs: number,
-  before: UsageSample | undefined,
+  previous: UsageSample | undefined,
 ): number | undefined => {
-  if (cpuMs === undefined || before?.cpuMs === undefined || cpuMs < before.cpuMs) return undefined;
-  const percent = (100 * (cpuMs - before.cpuMs)) / (atMs - before.atMs);
-  return steadied(Number(percent.toFixed(percent < 10 ? 1 : 0)), before.usage.cpu, 0.1 + percent / 10);
+  if (cpuMs === undefined || previous?.cpuMs === undefined || cpuMs < previous.cpuMs) return undefined;
+  const percent = (100 * (cpuMs - previous.cpuMs)) / (atMs - previous.atMs);
+  return withHysteresis(
+    Number(percent.toFixed(percent < 10 ? 1 : 0)),
+    previous.usage.cpu,
+    0.1 + percent / 10,
+  );
 };
 
 const sampleOf = (
   { unit, invocation, counters }: UnitFacts,
   atMs: number,
-  before?: UsageSample,
+  previous?: UsageSample,
 ): UsageSample => {
   const { cpuMs, memory: bytes } = counters ?? {};
-  const cpu = cpuOf(cpuMs, atMs, before);
-  const memory = bytes && steadied(Math.ceil(bytes / MIB) * MIB, before?.usage.memory, bytes / 50);
+  const cpu = cpuOf(cpuMs, atMs, previous);
+  const memory = bytes && withHysteresis(Math.ceil(bytes / MIB) * MIB, previous?.usage.memory, bytes / 50);
   const usage = { unit, ...(cpu !== undefined && { cpu }), ...(memory !== undefined && { memory }) };
   return { invocation, atMs, cpuMs, usage };
 };
@@ -55,16 +59,16 @@ export const createUsageMeter = (): ((snapshot: NodeUnits) => NodeUnits) => {
     const atMs = snapshot.monotonicMs ?? snapshot.atMs;
     const isTick = Math.abs(atMs - tickMs) >= TICK_MS;
     if (isTick) tickMs = atMs;
-    const next = (unit: UnitFacts): UsageSample => {
-      const before = readings.get(unit.unit);
-      if (before === undefined || before.invocation !== unit.invocation || atMs < before.atMs)
+    const nextSample = (unit: UnitFacts): UsageSample => {
+      const previous = readings.get(unit.unit);
+      if (previous === undefined || previous.invocation !== unit.invocation || atMs < previous.atMs)
         return sampleOf(unit, atMs);
-      const awaitsRate = before.cpuMs !== undefined && before.usage.cpu === undefined;
-      return (isTick || awaitsRate) && atMs - before.atMs >= RATE_MIN_MS
-        ? sampleOf(unit, atMs, before)
-        : before;
+      const awaitsRate = previous.cpuMs !== undefined && previous.usage.cpu === undefined;
+      return (isTick || awaitsRate) && atMs - previous.atMs >= RATE_MIN_MS
+        ? sampleOf(unit, atMs, previous)
+        : previous;
     };
-    readings = new Map(snapshot.units.filter(isCounted).map((unit) => [unit.unit, next(unit)]));
+    readings = new Map(snapshot.units.filter(isCounted).map((unit) => [unit.unit, nextSample(unit)]));
     return {
       ...snapshot,
       units: snapshot.units.map(({ counters: _, ...unit }) => unit),

@@ -47,8 +47,8 @@ export const parseUserUnits = (stdout: string, units: readonly UnitName[]): read
 
 /** Reads the facts of user units. A failure makes them `unreadable`, and does not affect the rest of the snapshot. */
 export const askUserUnits = async (shell: NodeShell, units: readonly UnitName[]) => {
-  const ran = await shell.run(remoteCommand(['sh', '-c', SCRIPT, 'sh', ...units.map(systemdName)]));
-  return parseUserUnits(ran.ok ? ran.stdout : '', units);
+  const result = await shell.run(remoteCommand(['sh', '-c', SCRIPT, 'sh', ...units.map(systemdName)]));
+  return parseUserUnits(result.ok ? result.stdout : '', units);
 };
 
 /** Every account may list the lingering accounts, whose systemd runs without a login; see loginctl(1). */
@@ -63,14 +63,14 @@ export const accountsCollector = defineCollector({
   limits: { timeoutMs: 5000, isShared: true },
   read: async ({ shell }) => {
     const { status, parts } = await shell.parts(ACCOUNTS_PARTS);
-    const others = parts.lingering.filter(
+    const otherAccounts = parts.lingering.filter(
       (name) => /^\w[\w.@-]{0,63}$/u.test(name) && !parts.own.includes(name),
     );
-    if (others.length > 0)
+    if (otherAccounts.length > 0)
       shell.cannotSee({
-        subject: `the user units of ${shortList(others, 3)}`,
+        subject: `the user units of ${shortList(otherAccounts, 3)}`,
         why: 'each account has its own systemd',
-        remedy: `to watch them, run another console with ${others[0]} as its ssh user`,
+        remedy: `to watch them, run another console with ${otherAccounts[0]} as its ssh user`,
       });
     return status === 'complete' ? { kind: 'view', data: {} } : undefined;
   },

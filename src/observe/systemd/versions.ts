@@ -27,10 +27,10 @@ const NEXT_SYSTEM = '/nix/var/nix/profiles/system';
 
 type Stats = NonNullable<Awaited<ReturnType<typeof statFiles>>>;
 
-const bootPaths = (inBoot: Lines): readonly string[] => [
+const bootPaths = (bootFiles: Lines): readonly string[] => [
   ...REBOOT_FLAGS,
   ...NIXOS_BOOT_PARTS.flatMap((part) => [`${BOOTED_SYSTEM}/${part}`, `${NEXT_SYSTEM}/${part}`]),
-  ...inBoot
+  ...bootFiles
     .filter((name) => name.startsWith('vmlinuz-'))
     .map((name) => `/boot/${name}`)
     .filter(isPlainPath),
@@ -39,13 +39,13 @@ const bootPaths = (inBoot: Lines): readonly string[] => [
 const rebootReasonIn = (stats: Stats, bootMs: number): string | undefined => {
   const flag = REBOOT_FLAGS.find((path) => stats.has(path));
   if (flag !== undefined) return `${flag} exists`;
-  const replaced = NIXOS_BOOT_PARTS.find((part) => {
+  const replacedPart = NIXOS_BOOT_PARTS.find((part) => {
     const booted = stats.get(`${BOOTED_SYSTEM}/${part}`);
     const next = stats.get(`${NEXT_SYSTEM}/${part}`);
     return booted && next && booted.inode !== next.inode;
   });
-  if (replaced !== undefined)
-    return `the default NixOS generation differs from the booted one in its ${replaced}`;
+  if (replacedPart !== undefined)
+    return `the default NixOS generation differs from the booted one in its ${replacedPart}`;
   const [kernel] =
     [...stats].find(([path, { changedMs }]) => path.startsWith('/boot/vmlinuz-') && changedMs > bootMs) ?? [];
   return kernel && `${sanitiseLine(kernel)} has changed since the boot`;
@@ -66,11 +66,14 @@ const commandLineOf = (processes: Lines, pid: number | undefined): readonly stri
 const executableIn = ([path = '']: readonly string[] = []): string | undefined =>
   isPlainPath(path) && !INTERPRETER.test(basename(path)) ? path : undefined;
 
+/** Returns `HASH-NAME` of /nix/store/HASH-NAME/bin/program. */
+const storeEntryOf = (path: string): string | undefined => path.split('/')[3];
+
 /** A path in the Nix store never changes. After an update, the unit names another build of the same package. */
-const isOtherNixBuild = (running: string, configured: string): boolean =>
-  nixPackage(running) !== undefined &&
-  nixPackage(running)?.name === nixPackage(configured)?.name &&
-  running.split('/')[3] !== configured.split('/')[3];
+const isOtherNixBuild = (runningPath: string, configuredPath: string): boolean =>
+  nixPackage(runningPath) !== undefined &&
+  nixPackage(runningPath)?.name === nixPackage(configuredPath)?.name &&
+  storeEntryOf(runningPath) !== storeEntryOf(configuredPath);
 
 /** When the unit last read a file of this role, on the node's monotonic clock, ms. A reload is a change of its state. */
 const loadedAtMs = (role: ManifestPart['role'], unit: UnitFacts | undefined): number => {
@@ -97,32 +100,35 @@ export const readVersions = async (
     ));
   if (!host) return undefined;
   const processes = (await shell.lines(LIST_PROCESSES)) ?? [];
-  const running = units.map(({ mainPid }) => commandLineOf(processes, mainPid));
-  const described = host.described.map((files, at) => {
+  const commandLines = units.map(({ mainPid }) => commandLineOf(processes, mainPid));
+  const unitFiles = host.described.map((files, index) => {
     const { program } = files;
     return program === undefined || nixPackage(program)
       ? files
-      : { ...files, program: executableIn(running[at]) ?? program };
+      : { ...files, program: executableIn(commandLines[index]) ?? program };
   });
-  const found = await findParts(shell, described, host.inEtc);
-  const inBoot = (await shell.lines(['ls', '/boot'])) ?? [];
-  const paths = found?.units.flatMap(({ parts }) => parts.map(({ path }) => path));
-  const stats = paths && (await statFiles(shell, [...bootPaths(inBoot), ...paths]));
-  if (found === undefined || stats === undefined) return undefined;
-  const hasChanged = ({ path, role }: ManifestPart, at: number): boolean => {
+  const unitParts = await findParts(shell, unitFiles, host.inEtc);
+  const bootFiles = (await shell.lines(['ls', '/boot'])) ?? [];
+  const paths = unitParts?.units.flatMap(({ parts }) => parts.map(({ path }) => path));
+  const stats = paths && (await statFiles(shell, [...bootPaths(bootFiles), ...paths]));
+  if (unitParts === undefined || stats === undefined) return undefined;
+  const hasChanged = ({ path, role }: ManifestPart, index: number): boolean => {
     if (isInNixStore(path, host.inEtc))
-      return role === 'program' && (running[at] ?? []).slice(0, 2).some((one) => isOtherNixBuild(one, path));
-    return (stats.get(path)?.changedMs ?? 0) > host.bootMs + loadedAtMs(role, units[at]);
+      return (
+        role === 'program' &&
+        (commandLines[index] ?? []).slice(0, 2).some((argument) => isOtherNixBuild(argument, path))
+      );
+    return (stats.get(path)?.changedMs ?? 0) > host.bootMs + loadedAtMs(role, units[index]);
   };
   return {
     bootId: snapshot.bootId,
     kernel: host.kernel,
     rebootReason: rebootReasonIn(stats, host.bootMs),
-    units: found.units.map(({ owner, parts, isPartial }, at) => ({
-      unit: units[at]?.unit ?? '',
-      invocation: units[at]?.invocation,
+    units: unitParts.units.map(({ owner, parts, isPartial }, index) => ({
+      unit: units[index]?.unit ?? '',
+      invocation: units[index]?.invocation,
       package: owner && pick(owner, 'name', 'version'),
-      changed: parts.filter((part) => hasChanged(part, at)),
+      changed: parts.filter((part) => hasChanged(part, index)),
       isPartial: isPartial || parts.some(({ path }) => !stats.has(path) || isInNixStore(path, host.inEtc)),
     })),
   };

@@ -1,6 +1,7 @@
 /**
  * Collects where the units of a node wait, from the timers of their sockets. A healthy node is sampled rarely, to learn
- * what is usual and to notice a hang that nothing logs. No command needs rights.
+ * what is usual and to notice a hang that nothing logs. A flow is all connections between one unit and one server port,
+ * and an episode is a period in which a flow exceeds its usual level. No command needs rights.
  */
 
 import type { Suspicion } from '../../diagnose/signals/waits.ts';
@@ -32,7 +33,7 @@ const MS_PER_CONNECTION = 100;
 const SUSPECT_MS_PER_CONNECTION = 10;
 /** This many abandoned requests need no second reading. */
 const MANY_ABANDONED = 5;
-const LEAST_LOSSES = 3;
+const MIN_LOSSES = 3;
 const MAX_FLOWS = 16;
 const MAX_LISTENERS = 256;
 
@@ -45,12 +46,15 @@ const withNames = async (
   names: Map<string, string | undefined>,
   isOutside: (host: string) => boolean,
 ): Promise<readonly PeerWait[]> => {
-  const unknown = [...new Set(waits.map(({ host }) => host))].filter(
+  const unresolvedHosts = [...new Set(waits.map(({ host }) => host))].filter(
     (host) => isOutside(host) && !names.has(host),
   );
-  const ran = unknown.length > 0 ? await shell.run(killedAfter(1, 'getent', 'hosts', ...unknown)) : undefined;
-  const rows = linesOf(ran?.ok ? ran.stdout : '').map((line) => line.split(/\s+/u));
-  for (const host of unknown)
+  const result =
+    unresolvedHosts.length > 0
+      ? await shell.run(killedAfter(1, 'getent', 'hosts', ...unresolvedHosts))
+      : undefined;
+  const rows = linesOf(result?.ok ? result.stdout : '').map((line) => line.split(/\s+/u));
+  for (const host of unresolvedHosts)
     names.set(
       host,
       rows.find(([address, name = '']) => address === host && /^[\w.-]{1,100}$/u.test(name))?.[1],
@@ -70,7 +74,13 @@ const waitOf = ({
   lastMs,
   hasProgress,
 }: Episode): PeerWait => ({
-  ...{ unit, host, port, count, sinceMs, lastMs, hasProgress },
+  unit,
+  host,
+  port,
+  count,
+  sinceMs,
+  lastMs,
+  hasProgress,
   isConnecting: kind === 'connect',
   waitMs: ms,
   requests: ids.size,
@@ -80,39 +90,41 @@ const waitOf = ({
 const levelOf = (episode: Episode): FlowLevel =>
   pick(episode, 'unit', 'host', 'port', 'count', 'ms', 'sinceMs');
 
-/** Sorts the episodes into the lists of an answer. `leastReadings` keeps one slow packet from being a slow path. */
+/** Sorts the episodes into the lists of an answer. `minReadings` keeps one slow packet from being a slow path. */
 const listEpisodes = (
   episodes: readonly Episode[],
   connections: readonly Connection[],
-  leastReadings: number,
+  minReadings: number,
 ) => {
   const ofKind = (...kinds: readonly Episode['kind'][]) =>
     episodes
       .filter(({ kind }) => kinds.includes(kind))
-      .toSorted((one, other) => other.count - one.count)
+      .toSorted((a, b) => b.count - a.count)
       .slice(0, MAX_FLOWS);
   // The address of a client is personal data, and must not be recorded.
-  const outsiders = new Set(connections.flatMap(({ host, isOutside }) => (isOutside ? host : [])));
+  const outsideHosts = new Set(connections.flatMap(({ host, isOutside }) => (isOutside ? host : [])));
   const totalOn = (port: number): number =>
-    connections.filter((one) => one.isIncoming && one.port === port && one.state === 'ESTAB').length;
+    connections.filter(
+      (connection) => connection.isIncoming && connection.port === port && connection.state === 'ESTAB',
+    ).length;
   return {
     waits: ofKind('wait', 'connect').map(waitOf),
     abandoned: ofKind('abandoned')
-      .filter(({ readings, count }) => readings >= leastReadings || count >= MANY_ABANDONED)
-      .map((one) => ({ ...levelOf(one), count: one.ids.size })),
+      .filter(({ readings, count }) => readings >= minReadings || count >= MANY_ABANDONED)
+      .map((flow) => ({ ...levelOf(flow), count: flow.ids.size })),
     slowPaths: ofKind('slow-path', 'lossy-path')
       .filter(
         ({ kind, readings, ids }) =>
-          readings >= leastReadings && (kind === 'slow-path' || ids.size >= LEAST_LOSSES),
+          readings >= minReadings && (kind === 'slow-path' || ids.size >= MIN_LOSSES),
       )
       .map(levelOf),
     pools: ofKind('outgoing').map(levelOf),
     mainClients: ofKind('incoming')
-      .filter(({ host }) => connections.some((one) => one.host === host))
-      .map((one) => ({
-        ...levelOf(one),
-        host: outsiders.has(one.host) ? '' : one.host,
-        total: totalOn(one.port),
+      .filter(({ host }) => connections.some((flow) => flow.host === host))
+      .map((flow) => ({
+        ...levelOf(flow),
+        host: outsideHosts.has(flow.host) ? '' : flow.host,
+        total: totalOn(flow.port),
       }))
       .filter(({ count, total }) => count > total / 2 && count <= total),
   };
@@ -159,7 +171,7 @@ export const waitsCollector = defineCollector({
     if (status === 'not-run') return hasRecentEpisode(history, clock.now()) ? undefined : NO_WAITS;
     if (status === 'cut-off') shell.cannotSee(TOO_MANY);
     const knownAddresses = new Set(
-      [...(cluster?.facts.processStats.values() ?? [])].flatMap((one) => one.addresses),
+      [...(cluster?.facts.processStats.values() ?? [])].flatMap((stats) => stats.addresses),
     );
     const isOutside = (host: string): boolean =>
       !addresses?.has(host) && !isLoopbackAddress(host) && !knownAddresses.has(host);

@@ -23,7 +23,9 @@ export type KeyRow<Name extends string = string> = {
   readonly chords: readonly Chord[];
   readonly command: Name;
   readonly scopes: readonly Scope[];
-  /** `move`: a navigation key, which the palette lists only if it is unbound. `tab`: a key that opens a view with a tab. */
+  /**
+   * `move`: a navigation key, which the palette lists only if it is unbound. `tab`: a key that opens a view with a tab.
+   */
   readonly kind?: 'move' | 'tab';
   /** The short label in the footer. The palette searches this text, too. */
   readonly title: string;
@@ -51,16 +53,17 @@ export type KeyRow<Name extends string = string> = {
  */
 export const acting = <Found extends object>(
   find: (state: AppState) => Found | string,
-  run: (state: AppState, found: Found) => Change,
+  run: (state: AppState, target: Found) => Change,
 ): Pick<KeyRow, 'enabled' | 'run'> => ({
   enabled: (state) => {
-    const found = find(state);
-    return typeof found === 'string' ? found : true;
+    const target = find(state);
+    return typeof target === 'string' ? target : true;
   },
   run: (state) => {
-    const found = find(state);
-    return typeof found === 'string' ? state : run(state, found);
+    const target = find(state);
+    return typeof target === 'string' ? state : run(state, target);
   },
 });
 
+/** The views that are lists with a selected row. */
 export const LISTS = ['tree', 'nodes', 'events', 'units'] as const;

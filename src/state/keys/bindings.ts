@@ -1,6 +1,7 @@
 /**
- * The key table. Dispatch, footer, help and docs/keys.md are all derived from it. Keys are named only in `tables` and
- * in the operator's own `keys` in the configuration.
+ * The key table, and the queries on it. Dispatch, footer, help and docs/keys.md are all derived from it. Keys are
+ * named only in the folder `tables` and in the `keys` of the configuration. A scope is the view or input in which a
+ * key works, and "the past" means that the screen shows a recording.
  */
 
 import type { Verb } from '../../model/actions/verbs.ts';
@@ -56,17 +57,17 @@ export const bindingLabel = (
   ascii = false,
 ): string | undefined => {
   if (chord !== undefined) return chordLabel(chord, ascii);
-  const palette = kind === 'move' ? undefined : keyLabel(state, 'palette', ascii);
-  return palette && (palette === ':' ? `:${title}` : `${palette} ${title}`);
+  const paletteKey = kind === 'move' ? undefined : keyLabel(state, 'palette', ascii);
+  return paletteKey && (paletteKey === ':' ? `:${title}` : `${paletteKey} ${title}`);
 };
 
 /** Replaces each `{command}` in a text by the way to reach it. */
 export const withKeyLabels = (state: WithMode, text: string, ascii = false): string =>
-  text.replace(/\{([a-z-]+)\}/gu, (mark, name: string) =>
-    BINDINGS.some(({ command }) => command === name) ? (keyLabel(state, name, ascii) ?? name) : mark,
+  text.replace(/\{([a-z-]+)\}/gu, (placeholder, name: string) =>
+    BINDINGS.some(({ command }) => command === name) ? (keyLabel(state, name, ascii) ?? name) : placeholder,
   );
 
-const SCOPES = {
+const DIALOG_SCOPES = {
   reason: 'confirm-reason',
   review: 'confirm-changed',
   typed: 'confirm-typed',
@@ -76,7 +77,7 @@ const SCOPES = {
 /** The scopes that are active now, nearest first. An open input or dialog hides the view beneath it. */
 export const liveScopes = (state: AppState): readonly Scope[] => {
   const { dialog, filter, palette, commandLine } = state.ui;
-  if (dialog !== undefined) return [SCOPES[awaitedInput(dialog)]];
+  if (dialog !== undefined) return [DIALOG_SCOPES[awaitedInput(dialog)]];
   if (commandLine !== undefined) return ['command-line'];
   if (palette !== undefined) return ['palette'];
   if (state.logs?.search.typing === true && topFrame(state.ui).view === 'logs') return ['logs-search'];
@@ -111,15 +112,17 @@ export const availability = (state: AppState, binding: Binding): true | string =
       return withKeyLabels(state, `a recording holds no logs${returnHint}`);
   }
   if (binding.risk && state.mode.readOnly) return 'read-only: nothing can be changed from here';
-  const unwatched = unitToWatch(state, binding);
-  if (unwatched?.listed.isWatchable && READING_COMMANDS.includes(binding.command)) return true;
+  const unwatchedUnit = unitToWatch(state, binding);
+  if (unwatchedUnit?.listed.isWatchable && READING_COMMANDS.includes(binding.command)) return true;
   // An action would make the unit watched, and its failure would then affect the verdict.
-  if (unwatched && unitSet(state.options.ignoredUnits ?? []).has(unwatched.listed.unit))
+  if (unwatchedUnit && unitSet(state.options.ignoredUnits ?? []).has(unwatchedUnit.listed.unit))
     return 'a unit in ignoreUnits can only be looked at';
-  if (unwatched)
-    return unwatched.listed.isWatchable || 'the type or the name of this unit is not supported for actions';
-  const answer = binding.enabled?.(state) ?? true;
-  return answer === true ? true : withKeyLabels(state, answer);
+  if (unwatchedUnit)
+    return (
+      unwatchedUnit.listed.isWatchable || 'the type or the name of this unit is not supported for actions'
+    );
+  const result = binding.enabled?.(state) ?? true;
+  return result === true ? true : withKeyLabels(state, result);
 };
 
 export const titleOf = (state: AppState, { title, titleNow }: Binding): string => titleNow?.(state) || title;

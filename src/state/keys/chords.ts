@@ -48,39 +48,42 @@ const CONFIG_NAMES: readonly (readonly [string, Chord])[] = [
   ['pgdn', 'pagedown'],
 ];
 
-const namedChord = (word: string): Chord | undefined =>
-  CONFIG_NAMES.find(([name]) => name === word.toLowerCase())?.[1];
+const namedChord = (text: string): Chord | undefined =>
+  CONFIG_NAMES.find(([name]) => name === text.toLowerCase())?.[1];
 
 /** True for one letter, digit, punctuation mark or symbol. */
 export const isTyped = (text: string): boolean => /^[\p{L}\p{N}\p{P}\p{S}]$/u.test(text);
 
-type Read =
+type ParsedChord =
   | { readonly ok: true; readonly chord: Chord }
   | { readonly ok: false; readonly message: string; readonly remedy: string };
 
-const bad = (message: string, remedy: string): Read => ({ ok: false, message, remedy });
+const invalid = (message: string, remedy: string): ParsedChord => ({ ok: false, message, remedy });
 
 const EXAMPLES =
   'write one character, ctrl-x, alt-x, or one of enter, esc, tab, shift-tab, space, up, down, left, right, pageup, pagedown, home, end, backspace, delete, f1';
 
 /** Parses a chord from the configuration (`j`, `G`, `PgUp`, `ctrl-x`, `alt-x`), or says why it cannot be a key. */
-export const readChord = (text: string): Read => {
+export const readChord = (text: string): ParsedChord => {
   if (text === ' ' || isTyped(text)) return { ok: true, chord: text };
   const namedKey = namedChord(text);
   if (namedKey !== undefined) return { ok: true, chord: namedKey };
   const [, modifier = '', key = ''] = /^(ctrl|alt)-(.)$/iu.exec(text) ?? [];
   if (modifier.toLowerCase() === 'alt' && isTyped(key)) return { ok: true, chord: `alt-${key}` };
   const chord = `ctrl-${key.toLowerCase()}`;
-  if (modifier === '' || !/^ctrl-[a-z]$/u.test(chord)) return bad('is not a key', EXAMPLES);
+  if (modifier === '' || !/^ctrl-[a-z]$/u.test(chord)) return invalid('is not a key', EXAMPLES);
   const reserved = RESERVED[chord];
-  if (reserved !== undefined) return bad(reserved, 'choose another key');
+  if (reserved !== undefined) return invalid(reserved, 'choose another key');
   if (FORBIDDEN_CHORDS.includes(chord)) {
-    return bad('is taken by terminals, shells or tmux', 'choose another key');
+    return invalid('is taken by terminals, shells or tmux', 'choose another key');
   }
-  const same = SAME_AS[chord];
-  return same === undefined
+  const equivalentKey = SAME_AS[chord];
+  return equivalentKey === undefined
     ? { ok: true, chord }
-    : bad(`cannot be told from ${same}: a terminal sends the same for both`, 'choose another key');
+    : invalid(
+        `cannot be told from ${equivalentKey}: a terminal sends the same for both`,
+        'choose another key',
+      );
 };
 
 /** True for a character with Alt. A character soon after Esc arrives the same way. */

@@ -1,4 +1,8 @@
-/** Holds the longer preconditions of keys. Each returns true or what the key acts on, or else why the key is off. */
+/**
+ * Holds the longer preconditions of keys. Each returns true or what the key acts on, or else a text that says why the
+ * key is disabled. In such a text, `{open}` stands for the key of that command. A verb is a kind of action, such as
+ * restart or bring-up, which starts everything that is down on a node.
+ */
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { hasProvedStep } from '../../act/plan/fix-steps.ts';
@@ -30,7 +34,7 @@ import { siblingsRefusal } from '../units.ts';
 import { stopOf } from '../what-if.ts';
 
 /** Explains why the selected row has no target for the verb. */
-const whyNoTarget = (state: AppState, verb: Verb): string => {
+const noTargetReason = (state: AppState, verb: Verb): string => {
   if (selectedGroup(state) !== undefined) return 'choose one node: {open} shows those of this row';
   const { note } = resolveTarget(state, verb);
   const subject = selectedSubject(state);
@@ -43,24 +47,26 @@ const whyNoTarget = (state: AppState, verb: Verb): string => {
 };
 
 const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): true | string => {
-  const known = nodeByName(inventory, node);
+  const inventoryNode = nodeByName(inventory, node);
   const snapshot = facts.units.get(node);
   // If systemd does not answer, the last snapshot is outdated and cannot rule out a bring-up.
-  if (known === undefined || snapshot === undefined || isSystemdSilent(facts.links.get(node))) return true;
-  const { starts, leftDown } = deadUnits(topology, known, snapshot, facts.conditions.get(node));
+  if (inventoryNode === undefined || snapshot === undefined || isSystemdSilent(facts.links.get(node)))
+    return true;
+  const { starts, leftDown } = deadUnits(topology, inventoryNode, snapshot, facts.conditions.get(node));
   return nodeEligibility('bring-up', node, starts, leftDown);
 };
 
 /** Checks that the verb has a target here, and that the node's account is not known to lack the rights for it. */
 export const needsTarget = (state: AppState, verb: Verb): true | string => {
   const row = verb === 'bring-up' || verbs[verb].namesNothing ? undefined : selectedUnit(state);
-  const request = (row && siblingsRefusal(state, row)) ?? requestFor(state, verb) ?? whyNoTarget(state, verb);
+  const refusal = row && siblingsRefusal(state, row);
+  const request = refusal ?? requestFor(state, verb) ?? noTargetReason(state, verb);
   if (typeof request === 'string') return request;
   // The plan checks marked rows, and the targets of a rollout.
   if (!('target' in request) || markedFor(state, verb).length > 0) return true;
   const { node } = request.target;
-  const answer = verb === 'bring-up' ? mayBringUp(state, node) : true;
-  if (answer !== true) return answer;
+  const result = verb === 'bring-up' ? mayBringUp(state, node) : true;
+  if (result !== true) return result;
   return (
     verbBarred(node, state.facts.rights.get(node), verb, subjectUnitName(state.cluster, request.target)) ??
     true
@@ -87,8 +93,8 @@ export const stepRequest = (state: AppState): PlanRequest | string => {
 
 /** Checks that a fix would do something. This uses the live cluster, even while the screen is paused. */
 export const needsFix = ({ cluster }: AppState): true | string => {
-  const answer = hasProvedStep(cluster) ?? noKnownStepText(cluster);
-  if (answer !== undefined) return answer;
+  const result = hasProvedStep(cluster) ?? noKnownStepText(cluster);
+  if (result !== undefined) return result;
   return cluster.verdict === 'ok'
     ? 'nothing is broken'
     : 'No automatic fix is available. {next-steps} shows why.';
@@ -98,10 +104,10 @@ export const needsFix = ({ cluster }: AppState): true | string => {
 export const shellDialog = (state: AppState): Dialog | string => {
   const resolved = resolveShellNode(state);
   if (typeof resolved === 'string') return resolved;
-  const link = state.cluster.nodes.get(resolved.node)?.link ?? { state: 'none' };
-  if (isConnected(link)) return { kind: 'shell', node: resolved.node, ...whyOf(state) };
-  if (link.state === 'failed') return `no shell on ${resolved.node}: ${link.failure.detail}`;
-  return link.state === 'connecting'
+  const connection = state.cluster.nodes.get(resolved.node)?.link ?? { state: 'none' };
+  if (isConnected(connection)) return { kind: 'shell', node: resolved.node, ...whyOf(state) };
+  if (connection.state === 'failed') return `no shell on ${resolved.node}: ${connection.failure.detail}`;
+  return connection.state === 'connecting'
     ? `ssh to ${resolved.node} is still connecting`
     : `there is no ssh connection to ${resolved.node}`;
 };
@@ -125,6 +131,6 @@ export const needsNoRunningAction = (state: AppState): true | string => {
 
 /** A key that may be part of typed text never confirms. The message names the key that does. */
 export const textIsNoYes = ({ ui: { dialog, unreadable } }: AppState): string => {
-  const answer = isAnswerable({ dialog: dialog && { ...dialog, seen: askedOf(dialog) }, unreadable });
-  return answer === true ? 'Press {confirm} to confirm. This key could be part of a typed text.' : answer;
+  const result = isAnswerable({ dialog: dialog && { ...dialog, seen: askedOf(dialog) }, unreadable });
+  return result === true ? 'Press {confirm} to confirm. This key could be part of a typed text.' : result;
 };

@@ -4,9 +4,12 @@
  */
 import { type Chord, isTyped } from './chords.ts';
 
+/** The name of a key, such as `j` or `ctrl-c`, or the text of a bracketed paste. */
+type Key = Chord | { readonly pasted: string };
+
 /** The keys of one read, in order. */
 export type Keys = {
-  readonly keys: readonly (Chord | { readonly pasted: string })[];
+  readonly keys: readonly Key[];
   /** The Esc that was returned earlier was in fact the first byte of the sequence that this read completes. */
   readonly isEscUndone: boolean;
 };
@@ -21,10 +24,10 @@ type Decoder = {
 };
 
 const ESC = '\u001b';
-const PASTE = `${ESC}[200~`;
+const PASTE_START = `${ESC}[200~`;
 const PASTE_END = `${ESC}[201~`;
 /** Longest wait for the next part of a sequence. */
-const PART_MS = 2000;
+const PART_TIMEOUT_MS = 2000;
 
 /**
  * In this order: an old-style mouse report with its three bytes, rxvt's keys with shift, CSI (also with the second
@@ -64,12 +67,14 @@ const controlChord = (char: string): Chord | undefined => {
   if (char === '\b' || char === '\u007f') return 'backspace';
   if (char === ESC) return 'esc';
   const code = char.charCodeAt(0);
+  // The codes 1 to 26 are Ctrl-A to Ctrl-Z, and the letter a has the code 97.
   return code >= 1 && code <= 26 ? `ctrl-${String.fromCharCode(code + 96)}` : undefined;
 };
 
 const charChord = (char: string): Chord | undefined =>
   /^\p{Control}$/u.test(char) ? controlChord(char) : char;
 
+/** The bits of the modifier keys. A terminal sends their sum plus 1. */
 const CTRL = 4;
 const ALT = 2;
 const SHIFT = 1;
@@ -80,10 +85,10 @@ const codedChord = (code: string, modifiers = '1', event = ''): Chord | undefine
   if (event === ':3') return undefined;
   const number = Number(code);
   const char = number === 0 || number > 0x10_ff_ff ? '' : String.fromCodePoint(number);
-  const held = Number(modifiers) - 1;
-  if ((held & CTRL) !== 0) return /^[a-z]$/u.test(char) ? `ctrl-${char}` : undefined;
-  if ((held & SHIFT) !== 0 && char === '\t') return 'shift-tab';
-  return (held & ALT) !== 0 && isTyped(char) ? `alt-${char}` : charChord(char);
+  const modifierBits = Number(modifiers) - 1;
+  if ((modifierBits & CTRL) !== 0) return /^[a-z]$/u.test(char) ? `ctrl-${char}` : undefined;
+  if ((modifierBits & SHIFT) !== 0 && char === '\t') return 'shift-tab';
+  return (modifierBits & ALT) !== 0 && isTyped(char) ? `alt-${char}` : charChord(char);
 };
 
 const sequenceChord = (sequence: string): Chord | undefined => {
@@ -95,8 +100,30 @@ const sequenceChord = (sequence: string): Chord | undefined => {
   if (number !== '') return BY_NUMBER[number];
   const kitty = /^\u001b\[(\d+)(?::\d*)*(?:;(\d*)(:\d)?(?:;[\d:]*)?)?u$/u.exec(sequence);
   if (kitty !== null) return codedChord(kitty[1] ?? '', kitty[2] || undefined, kitty[3]);
-  const other = /^\u001b\[27;(\d+);(\d+)~$/u.exec(sequence);
-  return other === null ? undefined : codedChord(other[2] ?? '', other[1]);
+  const xterm = /^\u001b\[27;(\d+);(\d+)~$/u.exec(sequence);
+  return xterm === null ? undefined : codedChord(xterm[2] ?? '', xterm[1]);
+};
+
+/** A piece of input with its length. `key` is undefined for a sequence that the console does not use. */
+type Token = { readonly key: Key | undefined; readonly length: number };
+
+/** Decodes the start of the input; undefined if that is a sequence or a paste whose end has not arrived yet. */
+const firstToken = (input: string): Token | undefined => {
+  const char = String.fromCodePoint(input.codePointAt(0) ?? 0);
+  if (char !== ESC) return { key: charChord(char), length: char.length };
+  if (input.startsWith(PASTE_START)) {
+    const end = input.indexOf(PASTE_END);
+    if (end < 0) return undefined;
+    return { key: { pasted: input.slice(PASTE_START.length, end) }, length: end + PASTE_END.length };
+  }
+  const [sequence] = SEQUENCE.exec(input) ?? [];
+  if (sequence !== undefined) return { key: sequenceChord(sequence), length: sequence.length };
+  if (input === ESC || INCOMPLETE.test(input)) return undefined;
+  const nextChar = String.fromCodePoint(input.codePointAt(1) ?? 0);
+  // Either Esc and a key soon after it, or Alt and that key: the key table decides which (resolve.ts).
+  return isTyped(nextChar)
+    ? { key: `alt-${nextChar}`, length: ESC.length + nextChar.length }
+    : { key: 'esc', length: ESC.length };
 };
 
 export const createDecoder = (): Decoder => {
@@ -107,31 +134,13 @@ export const createDecoder = (): Decoder => {
   let lastMs = 0;
 
   const decode = (input: string): Keys['keys'] => {
-    const keys: (Chord | { readonly pasted: string })[] = [];
+    const keys: Key[] = [];
     let rest = input;
-    const add = (chord: Chord | undefined, length: number): void => {
-      if (chord !== undefined) keys.push(chord);
-      rest = rest.slice(length);
-    };
     while (rest !== '') {
-      const char = String.fromCodePoint(rest.codePointAt(0) ?? 0);
-      if (char !== ESC) add(charChord(char), char.length);
-      else if (rest.startsWith(PASTE)) {
-        const end = rest.indexOf(PASTE_END);
-        if (end < 0) break;
-        keys.push({ pasted: rest.slice(PASTE.length, end) });
-        rest = rest.slice(end + PASTE_END.length);
-      } else {
-        const [sequence] = SEQUENCE.exec(rest) ?? [];
-        if (sequence !== undefined) add(sequenceChord(sequence), sequence.length);
-        else if (rest === ESC || INCOMPLETE.test(rest)) break;
-        else {
-          const next = String.fromCodePoint(rest.codePointAt(1) ?? 0);
-          // Either Esc and a key soon after it, or Alt and that key: the key table decides which (resolve.ts).
-          if (isTyped(next)) add(`alt-${next}`, ESC.length + next.length);
-          else add('esc', ESC.length);
-        }
-      }
+      const token = firstToken(rest);
+      if (token === undefined) break;
+      if (token.key !== undefined) keys.push(token.key);
+      rest = rest.slice(token.length);
     }
     pending = rest;
     return keys;
@@ -139,18 +148,18 @@ export const createDecoder = (): Decoder => {
 
   return {
     read: (chunk, nowMs) => {
-      const isPasting = pending.startsWith(PASTE);
+      const isPasting = pending.startsWith(PASTE_START);
       // A paste may pause for any time. But if its end marker is lost, Esc or Ctrl-C must free the keyboard again.
-      const isAbandoned = isPasting ? chunk === ESC || chunk === '\u0003' : nowMs - lastMs > PART_MS;
+      const isAbandoned = isPasting ? chunk === ESC || chunk === '\u0003' : nowMs - lastMs > PART_TIMEOUT_MS;
       if (isAbandoned) pending = '';
       const wasEscReturned = isEscReturned && pending !== '';
       lastMs = nowMs;
-      const whole = pending + chunk;
+      const input = pending + chunk;
       const followsEsc =
-        wasEscReturned && (whole.startsWith(PASTE) || SEQUENCE.test(whole) || INCOMPLETE.test(whole));
-      const keys = decode(wasEscReturned && !followsEsc ? whole.slice(ESC.length) : whole);
+        wasEscReturned && (input.startsWith(PASTE_START) || SEQUENCE.test(input) || INCOMPLETE.test(input));
+      const keys = decode(wasEscReturned && !followsEsc ? input.slice(ESC.length) : input);
       // Whether the Esc was a key is undecided until the sequence is complete.
-      isEscReturned = followsEsc && pending === whole;
+      isEscReturned = followsEsc && pending === input;
       return { keys, isEscUndone: followsEsc && !isEscReturned };
     },
     endsInEsc: () => pending === ESC && !isEscReturned,

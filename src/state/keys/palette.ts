@@ -1,4 +1,8 @@
-/** Builds the entries of the command palette: what the keys can do here, and the places to go to. */
+/**
+ * Builds and searches the entries of the command palette, the fuzzy finder that `:` opens. It lists the commands of
+ * the current view, the places to go to (services, nodes and boot steps), and the commands for rows other than the
+ * selected one. A verb is a kind of action that changes the cluster, such as restart.
+ */
 
 import type { ActionTarget } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
@@ -63,7 +67,7 @@ const withRow = (command: Command, title: string, row: string | undefined): stri
 const ON_SELECTED_ROW: readonly Command[] = ['open', 'mark', 'copy', 'logs', 'fold', 'unfold', 'what-if'];
 
 /** Names what a command would act on: "chainfire on node02", "chainfire on 3 nodes". */
-const objectOf = (state: AppState, command: Command): string | undefined => {
+const targetLabelOf = (state: AppState, command: Command): string | undefined => {
   if (isVerb(command)) {
     const request = requestFor(state, command);
     return request && ('target' in request ? targetPhrase(request.target) : request.name);
@@ -74,10 +78,10 @@ const objectOf = (state: AppState, command: Command): string | undefined => {
 };
 
 const entryText = (state: AppState, binding: Binding): string => {
-  const own = binding.command === 'reboot' ? REBOOT : ownOf(state, binding.command);
-  if (own !== undefined) return ownText(own, ownTargets(state, own));
+  const customCommand = binding.command === 'reboot' ? REBOOT : ownOf(state, binding.command);
+  if (customCommand !== undefined) return ownText(customCommand, ownTargets(state, customCommand));
   if (binding.command === 'view-units') return `${binding.title} (top)`;
-  return withRow(binding.command, titleOf(state, binding), objectOf(state, binding.command));
+  return withRow(binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
 };
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
@@ -87,9 +91,9 @@ const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean
   chords.length > 0 && !risk && (kind === 'move' || NAVIGATION.includes(command));
 
 const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
-  const live = liveBindings(state);
+  const activeBindings = liveBindings(state);
   const verb = jobRequest(state) ? 'act' : rowVerb(state);
-  const entries = live
+  const entries = activeBindings
     .filter((binding) => !repeatsNavigationKey(binding))
     // The tabs are on the screen already, but a view can still be found by its name.
     .filter(({ kind, chords }) => isSearching || kind !== 'tab' || chords.length === 0)
@@ -105,10 +109,10 @@ const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntr
         : binding,
     )
     .map((binding): PaletteEntry => {
-      const words = entryText(state, binding);
+      const label = entryText(state, binding);
       return {
-        id: `${binding.command} ${words}`,
-        words,
+        id: `${binding.command} ${label}`,
+        words: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
         chord: binding.chords[0],
@@ -122,31 +126,31 @@ const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntr
 };
 
 /** Every possible target of an action or a log: instances, steps and nodes. */
-const targets = ({ topology, inventory }: AppState): readonly ActionTarget[] => [
+const allTargets = ({ topology, inventory }: AppState): readonly ActionTarget[] => [
   ...placedTargets(inventory, [...topology.services, ...topology.firstBoot.steps]),
   ...inventory.nodes.map(({ name: node }): ActionTarget => ({ kind: 'node', node })),
 ];
 
-const placeEntry = (to: ResourceId, words: string, kind: string): PaletteEntry => ({
+const placeEntry = (to: ResourceId, label: string, kind: string): PaletteEntry => ({
   id: `go ${to}`,
-  words,
+  words: label,
   kind,
   chord: undefined,
   choice: { kind: 'go', to },
   available: () => true,
 });
 
-const KINDS = { instance: 'service', step: 'step', node: 'node' } as const;
+const KIND_LABELS = { instance: 'service', step: 'step', node: 'node' } as const;
 
 /** Entries for places to go to: services and nodes first, then instances and steps. */
 const placeEntries = (state: AppState): readonly PaletteEntry[] => {
-  const all = targets(state);
-  const places = (some: readonly ActionTarget[]): readonly PaletteEntry[] =>
-    some.map((target) => placeEntry(subjectOf(target), targetPhrase(target), KINDS[target.kind]));
+  const targets = allTargets(state);
+  const entriesFor = (subset: readonly ActionTarget[]): readonly PaletteEntry[] =>
+    subset.map((target) => placeEntry(subjectOf(target), targetPhrase(target), KIND_LABELS[target.kind]));
   return [
     ...state.topology.services.map(({ name }) => placeEntry(`service:${name}`, name, 'service')),
-    ...places(all.filter(({ kind }) => kind === 'node')),
-    ...places(all.filter(({ kind }) => kind !== 'node')),
+    ...entriesFor(targets.filter(({ kind }) => kind === 'node')),
+    ...entriesFor(targets.filter(({ kind }) => kind !== 'node')),
     // A level without a name has no row in the tree, so this is the way to its page.
     ...state.topology.levels
       .filter((level) => isUnnamedLevel(state.topology, level))
@@ -155,22 +159,22 @@ const placeEntries = (state: AppState): readonly PaletteEntry[] => {
 };
 
 /** Commands offered for targets other than the selected row. */
-const ELSEWHERE: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
+const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
   instance: ['restart', 'reload', 'logs', 'start', 'stop', 'reset-failed', 'what-if'],
   step: ['rerun', 'logs'],
   node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
 };
 
-const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
+const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
   const onDetailPage = bindingsOf(state).filter(({ scopes }) => scopes.includes('detail'));
   const bindings = new Map(onDetailPage.map((binding) => [binding.command, binding]));
   const entry = (command: Command, on: ResourceId, row: string) => {
     const binding = bindings.get(command);
     if (binding === undefined) return [];
-    const words = withRow(command, binding.title, row);
+    const label = withRow(command, binding.title, row);
     return {
-      id: `${command} ${words}`,
-      words,
+      id: `${command} ${label}`,
+      words: label,
       kind: '',
       verb: binding.risk && binding.title,
       chord: binding.chords[0],
@@ -183,18 +187,24 @@ const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
     ...state.topology.services
       .filter(({ name }) => membersOf(state.cluster, name).length > 1)
       .flatMap(({ name }) => entry('reload', `service:${name}`, name)),
-    ...targets(state).flatMap((target) =>
-      ELSEWHERE[target.kind].flatMap((command) => entry(command, subjectOf(target), targetPhrase(target))),
+    ...allTargets(state).flatMap((target) =>
+      COMMANDS_BY_TARGET_KIND[target.kind].flatMap((command) =>
+        entry(command, subjectOf(target), targetPhrase(target)),
+      ),
     ),
   ];
 };
 
+const WEIGHTS = { selectedRow: 1, place: 0.85, otherTarget: 0.7 };
+
 /** Ranks equal matches: commands for the selected row first, then places, then commands for other targets. */
-const weightOf = ({ choice }: PaletteEntry): number =>
-  choice.kind === 'command' ? (choice.on === undefined ? 1 : 0.7) : 0.85;
+const weightOf = ({ choice }: PaletteEntry): number => {
+  if (choice.kind !== 'command') return WEIGHTS.place;
+  return choice.on === undefined ? WEIGHTS.selectedRow : WEIGHTS.otherTarget;
+};
 
 /** True if the match begins in the middle of a verb, as "top" does in "stop". Such a match is never intended. */
-const isAccident = ({ item: { verb = '' }, at: [first = 0] }: PaletteHit): boolean =>
+const startsInsideVerb = ({ item: { verb = '' }, at: [first = 0] }: PaletteHit): boolean =>
   first > 0 && first < verb.length && !' -'.includes(verb[first - 1] ?? '');
 
 /** "@03:10" goes to that time of a recording. */
@@ -218,18 +228,18 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   if (palette === undefined) return [];
   const isSearching = palette.text.trim() !== '';
   const withoutPalette = withUi(state, { palette: undefined });
-  const { on = [], off = [] } = Object.groupBy(keyEntries(withoutPalette, isSearching), (one) =>
-    one.available() === true ? 'on' : 'off',
+  const { enabled = [], disabled = [] } = Object.groupBy(keyEntries(withoutPalette, isSearching), (entry) =>
+    entry.available() === true ? 'enabled' : 'disabled',
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
-  const local = [...on, ...placeEntries(withoutPalette), ...off];
+  const local = [...enabled, ...placeEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
-  const elsewhere = isSearching ? elsewhereEntries(withoutPalette) : [];
+  const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
   const localIds = new Set(local.map(({ id }) => id));
-  const entries = [...local, ...elsewhere.filter(({ id }) => !localIds.has(id))];
+  const entries = [...local, ...otherTargets.filter(({ id }) => !localIds.has(id))];
   return [
     ...timeHits(state, palette.text.trim()),
-    ...search(palette.text, entries, ({ words }) => words, weightOf).filter((hit) => !isAccident(hit)),
+    ...search(palette.text, entries, ({ words }) => words, weightOf).filter((hit) => !startsInsideVerb(hit)),
   ];
 });
 

@@ -1,4 +1,7 @@
-/** Applies the operator's own keys to the key table, and checks them. */
+/**
+ * Applies the `keys` of the configuration to the key table, and reports conflicts among them. A chord is the name of a
+ * key, such as `ctrl-x`. A scope is the view or input in which a key works, and the scope `view` means every view.
+ */
 
 import type { KeyMap } from '../state.ts';
 import { INPUT_SCOPES, type KeyRow, type Scope } from './binding.ts';
@@ -34,32 +37,36 @@ type KeyFault = {
 };
 
 /** The views in which both bindings are active. */
-const sharedViews = (one: KeyRow, other: KeyRow): readonly Scope[] =>
-  one.scopes.includes('view')
+const sharedViews = (binding: KeyRow, other: KeyRow): readonly Scope[] =>
+  binding.scopes.includes('view')
     ? other.scopes
-    : one.scopes.filter((view) => other.scopes.includes(view) || other.scopes.includes('view'));
+    : binding.scopes.filter((view) => other.scopes.includes(view) || other.scopes.includes('view'));
 
 /** Finds keys given to two commands in the same view. The one that was configured last is at fault. */
-const clashes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
-  const rows = Map.groupBy(
+const conflictsBetweenCommands = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
+  const rowsByCommand = Map.groupBy(
     withKeys(table, keys).filter((row) => !isFixed(row)),
     ({ command }) => command,
   );
-  const order = [...keys.keys()];
-  return [...keys].flatMap(([command, chords], place) =>
+  const configuredCommands = [...keys.keys()];
+  return [...keys].flatMap(([command, chords], commandIndex) =>
     chords.flatMap((chord, index) =>
-      [...rows].flatMap(([other, theirs]) => {
-        const views = theirs
-          .filter((row) => row.chords.includes(chord) && order.indexOf(other) < place)
-          .flatMap((row) => rows.get(command)?.flatMap((own) => sharedViews(own, row)) ?? []);
+      [...rowsByCommand].flatMap(([otherCommand, otherRows]) => {
+        const views = otherRows
+          .filter(
+            (row) => row.chords.includes(chord) && configuredCommands.indexOf(otherCommand) < commandIndex,
+          )
+          .flatMap(
+            (row) => rowsByCommand.get(command)?.flatMap((commandRow) => sharedViews(commandRow, row)) ?? [],
+          );
         if (views.length === 0) return [];
-        const where = views.includes('view') ? 'every view' : [...new Set(views)].join(', ');
-        const message = `${chordLabel(chord)} is the key of ${other}, too, in ${where}`;
+        const viewsText = views.includes('view') ? 'every view' : [...new Set(views)].join(', ');
+        const message = `${chordLabel(chord)} is the key of ${otherCommand}, too, in ${viewsText}`;
         return {
           command,
           index,
           message,
-          remedy: `choose another key, or give ${other} another one, or none`,
+          remedy: `choose another key, or give ${otherCommand} another one, or none`,
         };
       }),
     ),
@@ -67,14 +74,14 @@ const clashes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] =>
 };
 
 /** A command that changes the cluster must not share the key that confirms: pressed twice, it would run. */
-const sharingYes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
+const conflictsWithConfirm = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
   // Only the first `confirm` binding runs the plan; the others just explain which key does.
-  const yes =
+  const confirmChords =
     table.find(({ command, scopes }) => command === 'confirm' && scopes.includes('confirm'))?.chords ?? [];
-  const acting = new Set(table.flatMap(({ command, risk }) => (risk === true ? [command] : [])));
+  const riskyCommands = new Set(table.flatMap(({ command, risk }) => (risk === true ? [command] : [])));
   return [...keys].flatMap(([command, chords]) =>
     chords.flatMap((chord, index) => {
-      if (!acting.has(command) || !yes.includes(chord)) return [];
+      if (!riskyCommands.has(command) || !confirmChords.includes(chord)) return [];
       const message = `${chordLabel(chord)} answers the confirmation that ${command} asks: pressed twice, it would run`;
       return { command, index, message, remedy: 'choose another key' };
     }),
@@ -83,8 +90,8 @@ const sharingYes = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[]
 
 /** Validates the configured keys. Returns an empty list if none conflicts with another key. */
 export const keyFaults = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => [
-  ...sharingYes(table, keys),
-  ...clashes(table, keys),
+  ...conflictsWithConfirm(table, keys),
+  ...conflictsBetweenCommands(table, keys),
 ];
 
 export const remappable = (table: readonly KeyRow[]): readonly string[] => [

@@ -1,4 +1,8 @@
-/** Resolves a chord to its meaning in the current state. No other code decides this. */
+/**
+ * Resolves a chord (the name of a key, such as `ctrl-y`) to its meaning in the current state, and dispatches the event
+ * for it. No other code decides this. Several rules here keep text that was typed ahead or pasted from confirming an
+ * action.
+ */
 
 import { askedOf, awaitedInput } from '../dialog.ts';
 import type { AppEvent } from '../events.ts';
@@ -12,7 +16,7 @@ type Resolution =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'refused'; readonly command: Command; readonly reason: string }
   | { readonly kind: 'text'; readonly text: string }
-  /** The key is no answer to the open confirmation; this counts as a no. */
+  /** The key has no meaning in the open confirmation, and so cancels it. */
   | { readonly kind: 'stray' }
   | { readonly kind: 'none' };
 
@@ -20,8 +24,8 @@ type Resolution =
 const isTextKey = (chord: Chord): boolean =>
   textOf(chord) !== undefined || chord === 'enter' || chord === 'tab' || chord === 'backspace';
 
-/** True for a no given with a letter or enter: pressed once more, the key would act on the view behind the confirmation. */
-const isSecondNo = (state: AppState, chord: Chord): boolean =>
+/** True for a letter or Enter that cancels a confirmation. Pressed twice, it would act on the view behind it. */
+const isTextKeyThatCancels = (state: AppState, chord: Chord): boolean =>
   isTextKey(chord) &&
   bindingsOf(state).some(
     ({ command, scopes, chords }) =>
@@ -29,14 +33,14 @@ const isSecondNo = (state: AppState, chord: Chord): boolean =>
   );
 
 /** Handles keys that are ignored until the keyboard has been quiet for a moment. */
-const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => {
+const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined => {
   switch (state.ui.ignored) {
     case 'all':
       return { kind: 'none' };
     case 'text':
       return isTextKey(chord) ? { kind: 'none' } : undefined;
     case 'answers':
-      return isSecondNo(state, chord)
+      return isTextKeyThatCancels(state, chord)
         ? {
             kind: 'refused',
             command: 'cancel',
@@ -50,12 +54,12 @@ const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => 
 
 export const resolve = (state: AppState, chord: Chord): Resolution => {
   if (state.ui.away) return { kind: 'none' };
-  const ignored = whileIgnored(state, chord);
+  const ignored = resolveIfIgnored(state, chord);
   if (ignored !== undefined) return ignored;
   const table = bindingsOf(state);
   const scopes = liveScopes(state);
   for (const scope of scopes) {
-    const binding = table.find((one) => one.scopes.includes(scope) && one.chords.includes(chord));
+    const binding = table.find((row) => row.scopes.includes(scope) && row.chords.includes(chord));
     if (binding === undefined) continue;
     const available = availability(state, binding);
     return available === true
@@ -74,7 +78,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
   switch (resolution.kind) {
     case 'command':
       if (resolution.command === 'cancel') {
-        return { kind: 'declined', ignored: isSecondNo(state, chord) ? 'answers' : undefined };
+        return { kind: 'declined', ignored: isTextKeyThatCancels(state, chord) ? 'answers' : undefined };
       }
       return paletteEvent(state, resolution.command) ?? { kind: 'command', command: resolution.command };
     case 'stray':
@@ -95,11 +99,13 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
 };
 
 /** True if a new confirmation has opened. Keys that were typed before it appeared must not answer it. */
-export const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
-  now !== undefined &&
-  (before === undefined || askedOf(now) !== askedOf(before) || awaitedInput(now) !== awaitedInput(before));
+export const isNewConfirmation = (current: Dialog | undefined, previous: Dialog | undefined): boolean =>
+  current !== undefined &&
+  (previous === undefined ||
+    askedOf(current) !== askedOf(previous) ||
+    awaitedInput(current) !== awaitedInput(previous));
 
-type Target = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
+type Store = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
 
 /** Terminals send Esc and a key soon after it like Alt and that key: two keys, unless a command uses the Alt chord. */
 const splitAlt = (state: AppState, chord: Chord): readonly Chord[] =>
@@ -108,8 +114,8 @@ const splitAlt = (state: AppState, chord: Chord): readonly Chord[] =>
     : [chord];
 
 /** Presses one key. Returns false if the remaining keys of the chunk must be dropped. */
-const pressOne = (target: Target, chord: Chord, isAlone: boolean): boolean => {
-  const state = target.getState();
+const pressOne = (store: Store, chord: Chord, isAlone: boolean): boolean => {
+  const state = store.getState();
   const resolution = resolve(state, chord);
   const command = resolution.kind === 'command' ? resolution.command : undefined;
   const event: AppEvent | undefined =
@@ -122,32 +128,32 @@ const pressOne = (target: Target, chord: Chord, isAlone: boolean): boolean => {
           ),
         }
       : eventOf(state, chord, resolution);
-  if (event !== undefined) target.dispatch(event);
+  if (event !== undefined) store.dispatch(event);
   // The confirmation of an action appears only when its plan is ready, so the keys after the choice were not meant for it.
-  const chosen =
+  const chosenCommand =
     event?.kind === 'chosen' && event.choice.kind === 'command' ? event.choice.command : undefined;
-  const isAction = bindingsOf(state).some((binding) => binding.command === chosen && binding.risk);
-  return !isAction && !isNewConfirmation(target.getState().ui.dialog, state.ui.dialog);
+  const isAction = bindingsOf(state).some((binding) => binding.command === chosenCommand && binding.risk);
+  return !isAction && !isNewConfirmation(store.getState().ui.dialog, state.ui.dialog);
 };
 
 /**
- * Presses the chords of one chunk of input in turn, and drops the rest once a new confirmation opens. A yes counts only if
- * it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen.
+ * Presses the chords of one chunk of input in turn, and drops the rest once a new confirmation opens. A yes counts only
+ * if it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen.
  */
-export const press = (target: Target, chords: readonly Chord[]): void => {
+export const press = (store: Store, chords: readonly Chord[]): void => {
   for (const chord of chords) {
-    for (const key of splitAlt(target.getState(), chord)) {
-      if (!pressOne(target, key, chords.length === 1)) return;
+    for (const key of splitAlt(store.getState(), chord)) {
+      if (!pressOne(store, key, chords.length === 1)) return;
     }
   }
 };
 
 /** Puts the first line of pasted text into the open input, without control characters, or ignores the paste. */
-export const paste = (target: Target, pasted: string): void => {
-  if (!takesText(target.getState())) return;
+export const paste = (store: Store, pasted: string): void => {
+  if (!takesText(store.getState())) return;
   // A command without its tabs or its later lines may do something else.
-  if (target.getState().ui.commandLine !== undefined && /\p{Control}/u.test(pasted.trimEnd())) {
-    target.dispatch({
+  if (store.getState().ui.commandLine !== undefined && /\p{Control}/u.test(pasted.trimEnd())) {
+    store.dispatch({
       kind: 'refused',
       reason: 'Nothing was pasted: a command must be one line, without tabs.',
     });
@@ -155,5 +161,5 @@ export const paste = (target: Target, pasted: string): void => {
   }
   const line = pasted.split(/[\r\n]/u)[0] ?? '';
   const text = line.replace(/\p{Control}/gu, '');
-  if (text !== '') target.dispatch({ kind: 'text', text });
+  if (text !== '') store.dispatch({ kind: 'text', text });
 };

@@ -1,4 +1,4 @@
-/** Runs a command of the key table. Whether its key is on has been checked before, in resolve.ts. */
+/** Runs a command of the key table. Whether its key is enabled has been checked before, in resolve.ts. */
 
 import { type Change, withEffect } from '../outcome.ts';
 import { showRemotePage } from '../remote-page.ts';
@@ -11,9 +11,11 @@ export const runCommand = (state: AppState, command: Command): Change => {
   const rows = bindingsOf(state).filter((row) => row.command === command);
   const binding = rows.find(({ scopes }) => scopes.includes(topFrame(state.ui).view)) ?? rows[0];
   if (binding === undefined) return state;
-  const unwatched = unitToWatch(state, binding);
-  if (unwatched === undefined || command === 'logs') return binding.run(state);
-  const { listed, node, nodes } = unwatched;
+  // The units view also lists units that belong to no watched service. An action on one is planned on a preview of
+  // the state, in which that unit is watched.
+  const unwatchedUnit = unitToWatch(state, binding);
+  if (unwatchedUnit === undefined || command === 'logs') return binding.run(state);
+  const { listed, node, nodes } = unwatchedUnit;
   return READING_COMMANDS.includes(command)
     ? showRemotePage(state, { kind: 'unit', service: listed.unit, node })
     : withEffect(state, { kind: 'preview-unit', unit: listed.unit, nodes, command });

@@ -1,4 +1,7 @@
-/** Applies new log lines and keys to the logs view. */
+/**
+ * Applies new log lines and keys to the logs view, which merges the journals of several nodes. The view either follows
+ * new lines, or is paused on a frozen copy of its buffer. Its scroll position is the row at its lower edge. Pure.
+ */
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
 import { EVERY_PRIORITY, findRow, parseSearch } from '../../logs/filter-rows.ts';
@@ -10,7 +13,7 @@ import { footIndex, type LogSubject, type LogsState, logRows } from './state.ts'
 import { runsOf, searchSubject } from './subject.ts';
 
 /** Rows kept over all nodes. Each node gets an equal share, but at least ROWS_PER_NODE. */
-const ROWS_KEPT = 8000;
+const MAX_ROWS = 8000;
 const ROWS_PER_NODE = 500;
 /** A jump to a time reads the journal this far beyond that time, so that the whole minute is shown. */
 const AFTER_TIME_MS = 60_000;
@@ -30,7 +33,7 @@ export const runParts = (state: AppState, { parts, isOfRun }: LogSubject): reado
 export const startReading = (state: AppState, subject: LogSubject, mode: LogMode): Outcome => {
   const session = state.logSessions + 1;
   const parts = mode === 'run' ? runParts(state, subject) : subject.parts;
-  const before = state.logs;
+  const previous = state.logs;
   const untilMs = mode === 'earlier' ? (subject.aroundMs ?? 0) + AFTER_TIME_MS : undefined;
   const logs: LogsState = {
     session,
@@ -41,10 +44,10 @@ export const startReading = (state: AppState, subject: LogSubject, mode: LogMode
     held: undefined,
     foot: undefined,
     found: undefined,
-    priority: before?.priority ?? EVERY_PRIORITY,
-    search: before?.search ?? { text: '', typing: false },
-    onlyFound: before?.onlyFound ?? false,
-    wrap: before?.wrap ?? false,
+    priority: previous?.priority ?? EVERY_PRIORITY,
+    search: previous?.search ?? { text: '', typing: false },
+    onlyFound: previous?.onlyFound ?? false,
+    wrap: previous?.wrap ?? false,
   };
   return {
     state: { ...state, logSessions: session, logs },
@@ -64,16 +67,20 @@ export const openLogs = (state: AppState, subject: LogSubject): Change =>
 
 /** Searches all journals for `text`, or prompts for it if it is empty. This replaces any open log. */
 export const searchNodes = (state: AppState, text: string): Outcome => {
-  const [first, ...rest] = state.ui.stack;
+  const [homeFrame, ...upperFrames] = state.ui.stack;
   const stack = [
-    first,
-    ...rest.filter(({ view }) => view !== 'logs'),
+    homeFrame,
+    ...upperFrames.filter(({ view }) => view !== 'logs'),
     frameOf('logs', 'logs:search'),
   ] as const;
-  const begun = startReading(withUi(state, { stack, pageLines: 0 }), searchSubject(state, text), 'search');
+  const outcome = startReading(withUi(state, { stack, pageLines: 0 }), searchSubject(state, text), 'search');
   // A level that was chosen for another log would hide matches.
-  const fresh = { search: { text, typing: text === '' }, onlyFound: false, priority: EVERY_PRIORITY };
-  return { ...begun, state: withLogs(begun.state, fresh) };
+  const searchSettings = {
+    search: { text, typing: text === '' },
+    onlyFound: false,
+    priority: EVERY_PRIORITY,
+  };
+  return { ...outcome, state: withLogs(outcome.state, searchSettings) };
 };
 
 /** Stops reading once the logs view has left the stack. */
@@ -83,11 +90,11 @@ export const closeLogs = (outcome: Outcome): Outcome => {
   return { ...outcome, state: { ...state, logs: undefined }, effects: [...effects, { kind: 'close-logs' }] };
 };
 
-/** Restores the logs view of `before`: it continues, or is read anew if it was closed in the meantime. */
-export const reopenLogs = (state: AppState, before: LogsState): Change => {
-  const { search, onlyFound, found } = before;
+/** Restores a previous logs view: it continues, or is read anew if it was closed in the meantime. */
+export const reopenLogs = (state: AppState, previous: LogsState): Change => {
+  const { search, onlyFound, found } = previous;
   return state.logs === undefined
-    ? startReading({ ...state, logs: before }, before.subject, before.mode)
+    ? startReading({ ...state, logs: previous }, previous.subject, previous.mode)
     : withLogs(state, { search, onlyFound, found });
 };
 
@@ -95,7 +102,7 @@ export const reopenLogs = (state: AppState, before: LogsState): Change => {
 export const takeBatches = (state: AppState, { session, batches, sources }: LogBatches): AppState => {
   const { logs } = state;
   if (logs === undefined || logs.session !== session) return state;
-  const rowsPerNode = Math.floor(ROWS_KEPT / Math.max(1, logs.sources.size));
+  const rowsPerNode = Math.floor(MAX_ROWS / Math.max(1, logs.sources.size));
   const buffer = appendBatches(
     logs.buffer,
     batches,
@@ -108,20 +115,20 @@ export const takeBatches = (state: AppState, { session, batches, sources }: LogB
     ...(['search', 'earlier'].includes(logs.mode) && logs.held !== undefined ? { held: buffer } : {}),
     ...(sources.size === 0 ? {} : { sources: new Map([...logs.sources, ...sources]) }),
   });
-  return logs.mode === 'earlier' ? atTime(received, logs.subject.aroundMs ?? 0) : received;
+  return logs.mode === 'earlier' ? scrollToTime(received, logs.subject.aroundMs ?? 0) : received;
 };
 
 /** The number of log rows on one page, as last measured. */
 const pageRows = ({ ui }: AppState): number => Math.max(1, ui.pageLines > 0 ? ui.pageLines : ui.bodyRows - 1);
 
-/** Stops following, and places the view so that its lower edge is after row number `foot`. */
-const pauseAt = (state: AppState, logs: LogsState, foot: number, found = logs.found): AppState => {
+/** Stops following, and places the view so that its lower edge is after row number `bottomIndex`. */
+const pauseAt = (state: AppState, logs: LogsState, bottomIndex: number, matchSeq = logs.found): AppState => {
   const rows = logRows(logs);
-  const index = Math.min(Math.max(foot, Math.min(rows.length, pageRows(state))), rows.length);
+  const index = Math.min(Math.max(bottomIndex, Math.min(rows.length, pageRows(state))), rows.length);
   return withLogs(state, {
     held: logs.held ?? logs.buffer,
     foot: rows[index - 1]?.seq,
-    found,
+    found: matchSeq,
   });
 };
 
@@ -129,37 +136,45 @@ const follow = (state: AppState): AppState =>
   withLogs(state, { held: undefined, foot: undefined, found: undefined });
 
 /** Scrolls by a number of lines; `Infinity` goes to the end and follows new lines. */
-export const scrollLogs = (state: AppState, by: number): AppState => {
+export const scrollLogs = (state: AppState, lineCount: number): AppState => {
   const { logs } = state;
   if (logs === undefined) return state;
-  if (by === Number.POSITIVE_INFINITY) return follow(state);
-  const foot = footIndex(logs);
-  if (by > 0 && (logs.foot === undefined || foot >= logRows(logs).length)) return state;
-  return pauseAt(state, logs, foot + by);
+  if (lineCount === Number.POSITIVE_INFINITY) return follow(state);
+  const bottomIndex = footIndex(logs);
+  if (lineCount > 0 && (logs.foot === undefined || bottomIndex >= logRows(logs).length)) return state;
+  return pauseAt(state, logs, bottomIndex + lineCount);
 };
 
 /** Goes to the next match, counted from the last match or from the lower edge of the view. */
-export const findMatch = (state: AppState, by: 1 | -1): Change => {
+export const findMatch = (state: AppState, direction: 1 | -1): Change => {
   const { logs } = state;
   if (logs === undefined || logs.search.text === '') return state;
   const rows = logRows(logs);
-  const foot = footIndex(logs);
-  const at = rows.findIndex(({ seq }) => seq === logs.found);
-  const index = findRow(rows, logs.search.text, at >= 0 ? at + by : by < 0 ? foot - 1 : foot, by);
+  const bottomIndex = footIndex(logs);
+  const currentMatchIndex = rows.findIndex(({ seq }) => seq === logs.found);
+  const indexAtEdge = direction < 0 ? bottomIndex - 1 : bottomIndex;
+  const index = findRow(
+    rows,
+    logs.search.text,
+    currentMatchIndex >= 0 ? currentMatchIndex + direction : indexAtEdge,
+    direction,
+  );
   const row = index === undefined ? undefined : rows[index];
   if (index === undefined || row === undefined) {
-    const where = at < 0 ? '' : by < 0 ? ' above' : ' below';
-    return { state, effects: [], notice: `No line${where} matches ${logs.search.text}` };
+    const side = direction < 0 ? ' above' : ' below';
+    const location = currentMatchIndex < 0 ? '' : side;
+    return { state, effects: [], notice: `No line${location} matches ${logs.search.text}` };
   }
   const page = pageRows(state);
   // A wrapped line takes several rows, so a page has no fixed number of log rows. The last row is always visible.
-  const isInView = !logs.wrap && index < foot && index >= foot - page;
-  const next = isInView ? foot : logs.wrap || index >= foot ? index + 1 : index + Math.ceil(page / 2);
-  return pauseAt(state, logs, next, row.seq);
+  const isInView = !logs.wrap && index < bottomIndex && index >= bottomIndex - page;
+  if (isInView) return pauseAt(state, logs, bottomIndex, row.seq);
+  const newBottomIndex = logs.wrap || index >= bottomIndex ? index + 1 : index + Math.ceil(page / 2);
+  return pauseAt(state, logs, newBottomIndex, row.seq);
 };
 
 /** Marks the first row from this time on, in the middle of the view. */
-const atTime = (state: AppState, atMs: number): AppState => {
+const scrollToTime = (state: AppState, atMs: number): AppState => {
   const rows = state.logs === undefined ? [] : logRows(state.logs);
   const index = rows.findIndex(({ keyUs }) => keyUs >= atMs * 1000);
   if (state.logs === undefined || index < 0) return state;
@@ -174,10 +189,10 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
   const byNode = [...Map.groupBy(journalRows, ({ node }) => node).values()];
   const reachesBack = (rows: typeof journalRows): boolean => (rows[0]?.keyUs ?? Infinity) <= aroundMs * 1000;
   // A node with fewer lines than the buffer limit has sent its whole boot.
-  const isWhole = byNode.every((rows) => reachesBack(rows) || rows.length < ROWS_PER_NODE);
-  const isKept = mode !== 'earlier' && isWhole && byNode.some(reachesBack);
-  if (!isKept && mode !== 'search') return startReading(state, { ...subject, aroundMs }, 'earlier');
-  const moved = atTime(state, aroundMs);
+  const isComplete = byNode.every((rows) => reachesBack(rows) || rows.length < ROWS_PER_NODE);
+  const isBuffered = mode !== 'earlier' && isComplete && byNode.some(reachesBack);
+  if (!isBuffered && mode !== 'search') return startReading(state, { ...subject, aroundMs }, 'earlier');
+  const moved = scrollToTime(state, aroundMs);
   return moved === state ? { state, effects: [], notice: 'No line was logged since that time.' } : moved;
 };
 
@@ -188,10 +203,10 @@ export const toggleFollow = (state: AppState, logs: LogsState): AppState =>
 export const keepSearch = (state: AppState, logs: LogsState): Change => {
   const { text } = logs.search;
   const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
-  const kept = withLogs(state, { search: { text: ofDayMs === undefined ? text : '', typing: false } });
-  if (ofDayMs !== undefined && logs.subject.text !== '') return goToTime(kept, logs, ofDayMs);
+  const submitted = withLogs(state, { search: { text: ofDayMs === undefined ? text : '', typing: false } });
+  if (ofDayMs !== undefined && logs.subject.text !== '') return goToTime(submitted, logs, ofDayMs);
   if (logs.mode === 'search') return searchNodes(state, text);
-  return parseSearch(text).finder ? findMatch(kept, -1) : withLogs(kept, { onlyFound: false });
+  return parseSearch(text).finder ? findMatch(submitted, -1) : withLogs(submitted, { onlyFound: false });
 };
 
 /** Clears the search. A search of all journals that has no text yet is closed. */

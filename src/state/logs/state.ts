@@ -54,14 +54,16 @@ export const logRows = (logs: LogsState): readonly LogRow[] =>
 export const footIndex = (logs: LogsState): number => {
   const rows = logRows(logs);
   if (logs.foot === undefined) return rows.length;
-  const foot = unfilteredRows(logs).find(({ seq }) => seq === logs.foot);
-  return foot === undefined ? rows.length : rows.findLastIndex((row) => inOrder(row, foot) <= 0) + 1;
+  const bottomRow = unfilteredRows(logs).find(({ seq }) => seq === logs.foot);
+  return bottomRow === undefined
+    ? rows.length
+    : rows.findLastIndex((row) => inOrder(row, bottomRow) <= 0) + 1;
 };
 
 /** Number of lines received since the view was paused. */
 export const newSince = ({ held, buffer }: LogsState): number => {
   if (held === undefined) return 0;
-  const received = ({ tallies }: LogBuffer): number =>
+  const receivedCount = ({ tallies }: LogBuffer): number =>
     [...tallies.values()].reduce((sum, tally) => sum + tally.came, 0);
-  return received(buffer) - received(held);
+  return receivedCount(buffer) - receivedCount(held);
 };

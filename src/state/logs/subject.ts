@@ -1,4 +1,7 @@
-/** Determines which units' logs, on which nodes, belong to the selected row. */
+/**
+ * Determines the subject of the logs view for the selected row: which units' journals to read, on which nodes. A part
+ * is one node's share of that, and a run is one invocation of a systemd unit. Pure.
+ */
 
 import type { LogPart } from '../../logs/model.ts';
 import type { Action } from '../../model/action.ts';
@@ -38,7 +41,7 @@ const isHealthy = (state: AppState, node: NodeName, units: readonly UnitName[]):
   });
 
 /** Selects the nodes to read: those with ssh, and at most NODES_MAX. If there are more, unhealthy ones come first. */
-const subject = (
+const buildSubject = (
   state: AppState,
   title: string,
   nodes: readonly ClusterNode[],
@@ -57,10 +60,16 @@ const subject = (
         (a, b) => Number(isHealthy(state, a.node, a.units)) - Number(isHealthy(state, b.node, b.units)),
       )
     : parts;
-  const read = new Set(sorted.slice(0, NODES_MAX).map(({ node }) => node));
-  const without = nodes.map(({ name }) => name).filter((name) => !read.has(name));
+  const nodesToRead = new Set(sorted.slice(0, NODES_MAX).map(({ node }) => node));
+  const skippedNodes = nodes.map(({ name }) => name).filter((name) => !nodesToRead.has(name));
   const why = isTooMany ? `more than ${NODES_MAX} at once are not followed` : 'no ssh';
-  return { title, parts: parts.filter(({ node }) => read.has(node)), without, why, isOfRun: false };
+  return {
+    title,
+    parts: parts.filter(({ node }) => nodesToRead.has(node)),
+    without: skippedNodes,
+    why,
+    isOfRun: false,
+  };
 };
 
 /** Returns the subject for a search of all journals. While `text` is empty, no node is queried. */
@@ -75,30 +84,40 @@ export const searchSubject = ({ inventory: { nodes } }: AppState, text: string):
   text,
 });
 
+/** The units that an action concerns: those of its plan, or all watched units if its target is a node. */
+const plannedUnits = (
+  { topology }: AppState,
+  { plan }: Action,
+  nodes: readonly ClusterNode[],
+): readonly UnitName[] =>
+  plan.target.kind === 'node'
+    ? nodes.flatMap((node) => watchedUnits(topology, node))
+    : [...new Set([plan.unit, ...plan.units])];
+
 /** The log of the selected action: the runs that it started where they are known, otherwise the logs of its units. */
 const actionSubject = (state: AppState, action: Action): LogSubject => {
   const { node } = action.plan.target;
   const nodes = state.inventory.nodes.filter(({ name }) => name === node);
   const startedRuns = [...(action.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
   const units =
-    startedRuns.length > 0
-      ? startedRuns.map(([unit]) => unit)
-      : action.plan.target.kind === 'node'
-        ? nodes.flatMap((one) => watchedUnits(state.topology, one))
-        : [...new Set([action.plan.unit, ...action.plan.units])];
+    startedRuns.length > 0 ? startedRuns.map(([unit]) => unit) : plannedUnits(state, action, nodes);
   const title =
     units.length > 2 ? `${action.plan.verb} of ${node}` : `${units.map(unitLabel).join(', ')} on ${node}`;
-  const all = subject(state, title, nodes, () => units);
+  const unitsSubject = buildSubject(state, title, nodes, () => units);
   const runs = startedRuns.map(([, id]) => id);
-  return { ...all, parts: all.parts.map((part) => ({ ...part, runs })), isOfRun: runs.length > 0 };
+  return {
+    ...unitsSubject,
+    parts: unitsSubject.parts.map((part) => ({ ...part, runs })),
+    isOfRun: runs.length > 0,
+  };
 };
 
 /** The log of the selected row, or why it has none. */
 export const logSubjectOf = (state: AppState): LogSubject | string => {
-  const found = rowSubject(state);
-  if (found === undefined) return 'choose a service, a step or a node first';
-  if (found.parts.length > 0) return found;
-  const [node] = found.without;
+  const subject = rowSubject(state);
+  if (subject === undefined) return 'choose a service, a step or a node first';
+  if (subject.parts.length > 0) return subject;
+  const [node] = subject.without;
   return node === undefined ? 'it runs on no node' : `no ssh to ${node}: its log is not seen from here`;
 };
 
@@ -109,7 +128,7 @@ const rowSubject = (state: AppState): LogSubject | undefined => {
   const row = selectedUnit(state);
   if (row !== undefined) {
     const nodes = inventory.nodes.filter(({ name }) => row.nodes.includes(name));
-    return subject(state, unitLabel(row.listed.unit), nodes, () => [row.listed.unit]);
+    return buildSubject(state, unitLabel(row.listed.unit), nodes, () => [row.listed.unit]);
   }
   const ref = refOf(selectedSubject(state));
   const targets = targetsBelow(state, ref);
@@ -117,5 +136,5 @@ const rowSubject = (state: AppState): LogSubject | undefined => {
   if (first === undefined) return undefined;
   const nodes = inventory.nodes.filter(({ name }) => targets.some(({ node }) => node === name));
   const title = first === ref ? targetPhrase(first) : targetWord(first);
-  return subject(state, title, nodes, () => unitsOfTarget(state, first));
+  return buildSubject(state, title, nodes, () => unitsOfTarget(state, first));
 };

@@ -1,4 +1,7 @@
-/** Selects the log lines that the pane and the pages show, from those that the nodes have pushed. Pure. */
+/**
+ * Selects the log lines for the pane below a list and for the detail pages, from the recent lines that the nodes
+ * stream to the console. An instance is one service on one node. Pure.
+ */
 
 import { createEchoFilter, isHealthCheckLine } from '../../logs/own-requests.ts';
 import { withFoldedTraces } from '../../logs/records.ts';
@@ -22,7 +25,9 @@ import { nodesIn } from './scope.ts';
 export const logOf = (state: AppState, node: NodeName, unit: UnitName): readonly LogLine[] =>
   logLinesOn(shown(state), node, unit);
 
-/** The log of an instance. The lines of several units are in the order of their times, each with the name of its unit. */
+/**
+ * The log of an instance. The lines of several units are in the order of their times, each with the name of its unit.
+ */
 export const instanceLog = (
   state: AppState,
   { service: name, node, unit }: Pick<InstanceState, 'service' | 'node' | 'unit'>,
@@ -59,9 +64,9 @@ export const logOwnersIn = (state: AppState, { subject, instances }: PaneScope):
     return [{ id: instanceId(service, node), service, node, unit }];
   }
   const withLog = instances.filter(
-    (one) =>
-      instanceLog(state, one).length > 0 ||
-      (isLinkUp(shown(state), one.node) && journalOf(state, one.node)?.state === 'failed'),
+    (instance) =>
+      instanceLog(state, instance).length > 0 ||
+      (isLinkUp(shown(state), instance.node) && journalOf(state, instance.node)?.state === 'failed'),
   );
   const nodes = nodesIn(withLog).slice(0, LOG_NODES_MAX);
   return withLog.filter(({ node }) => nodes.includes(node));

@@ -1,4 +1,7 @@
-/** Decides what the pane below the tree and the nodes is about: the marked instances, or else the selected row. Pure. */
+/**
+ * Decides what the detail pane below the service tree and the node list describes: the instances (one service on one
+ * node) that the operator has marked, or else the selected row. Pure.
+ */
 
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
@@ -27,7 +30,7 @@ export type PaneScope = {
 };
 
 const problemsFirst = (instances: readonly InstanceState[]): readonly InstanceState[] =>
-  instances.toSorted((one, other) => Number(one.verdict === 'ok') - Number(other.verdict === 'ok'));
+  instances.toSorted((a, b) => Number(a.verdict === 'ok') - Number(b.verdict === 'ok'));
 
 const instancesBelow = (cluster: Cluster, ref: ResourceRef): readonly InstanceState[] => {
   switch (ref.kind) {

@@ -1,4 +1,7 @@
-/** Computes the rows of the tables of requests, errors and backends for some instances. Pure. */
+/**
+ * Computes the rows of the detail pane's tables for some instances (one service on one node): requests by URL path,
+ * logged errors by pattern, and the backend servers of a load balancer. Pure.
+ */
 
 import { failedShareOf, instanceTraffic } from '../../diagnose/signals/requests.ts';
 import { groupOf } from '../../logs/error-tally.ts';
@@ -27,7 +30,7 @@ export type PathRow = Figures & {
   readonly nodes: readonly NodeName[];
 };
 
-const failingFirst = (one: Figures, other: Figures): number => (other.errors ?? 0) - (one.errors ?? 0);
+const failingFirst = (a: Figures, b: Figures): number => (b.errors ?? 0) - (a.errors ?? 0);
 
 /** The total of each path, and its part on each node. The failing paths come first, and then the busiest. */
 export const requestRows = (state: AppState, { instances }: PaneScope) => {
@@ -73,28 +76,32 @@ export type ErrorRow = Omit<ErrorPattern, 'unit'> & {
 const ONGOING_MS = 60_000;
 
 const patternsOf = (state: AppState, instances: readonly InstanceState[]) =>
-  [...Map.groupBy(instances, ({ node }) => node)].flatMap(([node, here]) =>
+  [...Map.groupBy(instances, ({ node }) => node)].flatMap(([node, nodeInstances]) =>
     (shown(state).facts.logErrors.get(node)?.patterns ?? []).flatMap((pattern) => {
       const service = serviceAt(state, node, pattern.unit)?.name ?? '';
-      return here.some((instance) => instance.service === service) ? { ...pattern, service, node } : [];
+      return nodeInstances.some((instance) => instance.service === service)
+        ? { ...pattern, service, node }
+        : [];
     }),
   );
 
 export const hasErrors = (state: AppState, { instances }: PaneScope): boolean =>
   patternsOf(state, instances).length > 0;
 
-/** One row for each pattern of a service, over all nodes. Errors that still occur come first, the frequent ones on top. */
+/**
+ * One row for each pattern of a service, over all nodes. Errors that still occur come first, the frequent ones on top.
+ */
 export const errorRows = (state: AppState, { instances }: PaneScope): readonly ErrorRow[] => {
   const groups = groupsOf(
     patternsOf(state, instances),
     ({ service, text }) => `${service} ${groupOf(templateOf(text))}`,
   );
-  const rows = groups.map((same) => ({
-    ...pick(same[0], 'service', 'text'),
-    nodes: [...new Set(same.map(({ node }) => node))].sort(),
-    count: same.reduce((sum, { count }) => sum + count, 0),
-    firstMs: Math.min(...same.map(({ firstMs }) => firstMs)),
-    lastMs: Math.max(...same.map(({ lastMs }) => lastMs)),
+  const rows = groups.map((patterns) => ({
+    ...pick(patterns[0], 'service', 'text'),
+    nodes: [...new Set(patterns.map(({ node }) => node))].sort(),
+    count: patterns.reduce((sum, { count }) => sum + count, 0),
+    firstMs: Math.min(...patterns.map(({ firstMs }) => firstMs)),
+    lastMs: Math.max(...patterns.map(({ lastMs }) => lastMs)),
   }));
   return sortByScores(rows, ({ lastMs, count }) => [Number(shown(state).nowMs - lastMs < ONGOING_MS), count]);
 };
@@ -110,7 +117,7 @@ export const backendRows = (
   if (stale) return [];
   const backends =
     facts.backends.get(node)?.find(({ invocation }) => invocation === unit?.invocation)?.backends ?? [];
-  const logged = backends.flatMap(({ name: backend, unusable }) =>
+  const loggedServers = backends.flatMap(({ name: backend, unusable }) =>
     unusable.map(({ name, reason, ...server }) => ({
       node,
       backend,
@@ -120,9 +127,9 @@ export const backendRows = (
       count: 1,
     })),
   );
-  const listed = checks.flatMap(({ id }) => serversOf(facts.checks.get(id)?.last?.answer));
-  if (listed.length === 0) return logged;
+  const statsPageServers = checks.flatMap(({ id }) => serversOf(facts.checks.get(id)?.last?.answer));
+  if (statsPageServers.length === 0) return loggedServers;
   const reasonOf = ({ backend, name }: BackendServer) =>
-    logged.find((one) => one.backend === backend && one.name === name)?.reason;
-  return listed.map((server) => ({ ...server, node, reason: reasonOf(server) }));
+    loggedServers.find((server) => server.backend === backend && server.name === name)?.reason;
+  return statsPageServers.map((server) => ({ ...server, node, reason: reasonOf(server) }));
 };

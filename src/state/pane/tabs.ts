@@ -1,4 +1,7 @@
-/** Decides which tabs the pane has, and which one is open. A tab without content is not offered. Pure. */
+/**
+ * Decides which tabs the detail pane below a list has, and which one is open. The pane's scope is the selected row or
+ * the marked rows. A tab without content is not offered. Pure.
+ */
 
 import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
@@ -39,7 +42,9 @@ const processNodes = (state: AppState, { instances, wholeNodes }: PaneScope): re
 
 const hasVersions = (state: AppState, { instances, wholeNodes }: PaneScope): boolean =>
   wholeNodes.some((node) => state.versions?.get(node)) ||
-  instances.some((one) => unitVersionsOf(state, one).some((unit) => unit.package || unit.changed.length > 0));
+  instances.some((instance) =>
+    unitVersionsOf(state, instance).some((unit) => unit.package || unit.changed.length > 0),
+  );
 
 /** The tabs in their order, each with the test for its content. */
 const TABS: readonly (readonly [PaneTab, (state: AppState, scope: PaneScope) => boolean])[] = [
@@ -52,12 +57,16 @@ const TABS: readonly (readonly [PaneTab, (state: AppState, scope: PaneScope) => 
   ['versions', hasVersions],
 ];
 
-/** The top of the row's page is a tab for a node, a boot step or a problem. The log explains a stopped unit better. */
+/**
+ * The pane's tabs, the default one first. The tab `details` shows the top of the row's page, and is added for a node, a
+ * boot step or a problem. It comes last if a unit is stopped, because the log explains that better.
+ */
 export const paneTabsOf = oncePerState((state): readonly PaneTab[] => {
   const scope = paneScopeOf(state);
   const tabs = TABS.flatMap(([tab, hasContent]) => (hasContent(state, scope) ? tab : []));
   if (scope.subject === undefined) return tabs;
-  if (scope.wholeNodes.length > 0 || (tabs[0] ?? 'processes') === 'processes') return ['details', ...tabs];
+  const hasNoDefaultTab = tabs.length === 0 || tabs[0] === 'processes';
+  if (scope.wholeNodes.length > 0 || hasNoDefaultTab) return ['details', ...tabs];
   if (scope.instances[0]?.verdict === 'ok') return tabs;
   const isExplainedByLog =
     tabs[0] === 'log' &&
@@ -80,8 +89,6 @@ export const openNextTab = (state: AppState): AppState => {
 /** The nodes whose processes the open page or the pane lists. */
 export const nodesWithVisibleProcesses = (state: AppState): readonly NodeName[] => {
   const isInPane = topFrame(state.ui).tab === 'processes';
-  return (isInPane ? processNodes(state, paneScopeOf(state)) : nodesOfOpenPage(state)).slice(
-    0,
-    PROCESS_NODES_MAX,
-  );
+  const nodes = isInPane ? processNodes(state, paneScopeOf(state)) : nodesOfOpenPage(state);
+  return nodes.slice(0, PROCESS_NODES_MAX);
 };

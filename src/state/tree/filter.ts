@@ -5,17 +5,17 @@ export type Filter = (text: string, tags?: readonly string[]) => boolean;
 
 /** Returns a case-insensitive matcher, for which a prefix of a tag is enough; undefined if `typed` is blank. */
 export const filterOf = (typed: string): Filter | undefined => {
-  const words = typed
+  const terms = typed
     .toLowerCase()
     .split(/\s+/u)
-    .filter((word) => word !== '');
-  if (words.length === 0) return undefined;
+    .filter((term) => term !== '');
+  if (terms.length === 0) return undefined;
   return (text, tags = []) => {
     const lowerText = text.toLowerCase();
-    return words.every(
-      (word) =>
-        lowerText.includes(word) ||
-        (word.startsWith('@') && tags.some((tag) => tag.toLowerCase().startsWith(word.slice(1)))),
+    return terms.every(
+      (term) =>
+        lowerText.includes(term) ||
+        (term.startsWith('@') && tags.some((tag) => tag.toLowerCase().startsWith(term.slice(1)))),
     );
   };
 };

@@ -27,12 +27,12 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
   for (const [node, serviceFaults] of Map.groupBy(faults, (fault) => fault.node)) {
     // A fault of the node itself replaces the faults of its services, which are then only unknown.
     if (node === undefined || rows.has(node)) continue;
-    const words = serviceFaults
+    const text = serviceFaults
       .map(({ service, kind }) => `${titles.get(service)} ${FAULT_KINDS[kind].one}`)
       .join(', ');
     rows.set(node, {
       node,
-      words,
+      words: text,
       group: serviceFaults[0]?.group ?? '',
       verdict: worst(serviceFaults.map(({ kind }) => FAULT_KINDS[kind].verdict)),
     });
@@ -43,12 +43,12 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
 const NODE_NAME = /^[A-Za-z\d][\w.:-]*$/u;
 
 /** The rows that pass the filter. If none does, the filter may be the name of a healthy node, which is then offered. */
-export const filteredRows = (rows: readonly FleetRow[], typed: string): readonly FleetRow[] => {
-  const matches = filterOf(typed);
+export const filteredRows = (rows: readonly FleetRow[], filterText: string): readonly FleetRow[] => {
+  const matches = filterOf(filterText);
   if (matches === undefined) return rows;
-  const found = rows.filter(({ node, group, words }) => matches(`${node} ${group} ${words}`, [group]));
-  const node = typed.trim();
-  return found.length > 0 || !NODE_NAME.test(node)
-    ? found
+  const matchingRows = rows.filter(({ node, group, words }) => matches(`${node} ${group} ${words}`, [group]));
+  const node = filterText.trim();
+  return matchingRows.length > 0 || !NODE_NAME.test(node)
+    ? matchingRows
     : [{ node, group: '', verdict: 'unknown', words: 'has no known fault, if there is such a node' }];
 };

@@ -1,4 +1,8 @@
-/** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
+/**
+ * Builds the rows of the home view, a tree of levels (layers such as storage), services, instances (one service on one
+ * node) and steps (one-shot units that set a service up). Services keep their order whatever their health. The end of
+ * the file finds the rows with a problem, to which the cursor can jump. Pure.
+ */
 
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type {
@@ -73,14 +77,14 @@ export type TreeRow =
 export type ServiceRow = Extract<TreeRow, { readonly kind: 'service' }>;
 
 /** A service with those of its instances that pass the filter. */
-type Candidate = {
+type FilteredService = {
   readonly service: Service;
   readonly state: ServiceState;
   readonly instances: readonly InstanceState[];
   /** Instances to show below it when it is unfolded. */
   readonly visibleInstances: readonly InstanceState[];
   /** Unfolded by the filter, because only its instances match. */
-  readonly opened: boolean;
+  readonly isUnfoldedByFilter: boolean;
 };
 
 /** The fields of a row that stands at the root and cannot be folded. */
@@ -91,7 +95,7 @@ type Branch = { readonly row: TreeRow; readonly children: readonly Branch[] };
 
 type InstanceRow = Extract<TreeRow, { readonly kind: 'instance' }>;
 
-const instanceRows = ({ service, visibleInstances }: Candidate): InstanceRow[] =>
+const instanceRows = ({ service, visibleInstances }: FilteredService): InstanceRow[] =>
   visibleInstances.map((instance) => ({
     kind: 'instance',
     id: `instance:${instance.id}`,
@@ -101,7 +105,10 @@ const instanceRows = ({ service, visibleInstances }: Candidate): InstanceRow[] =
   }));
 
 /** The first broken instances of a folded service. The one under the cursor stays when it recovers. */
-const brokenInstanceRows = (candidate: Candidate, { cluster, kept }: Layout): readonly InstanceRow[] => {
+const brokenInstanceRows = (
+  candidate: FilteredService,
+  { cluster, kept }: Layout,
+): readonly InstanceRow[] => {
   const isBroken = (instance: InstanceState): boolean =>
     candidate.instances.length > 1 &&
     ['down', 'late', 'degraded'].includes(problemVerdict(instance)) &&
@@ -109,13 +116,13 @@ const brokenInstanceRows = (candidate: Candidate, { cluster, kept }: Layout): re
     cluster.causes.some((cause) => hasSubject(cause, instanceSubject(instance)));
   const broken = candidate.visibleInstances.filter(isBroken).slice(0, NODE_ROWS_MAX);
   const visibleInstances = candidate.visibleInstances.filter(
-    (one) => broken.includes(one) || `instance:${one.id}` === kept,
+    (instance) => broken.includes(instance) || `instance:${instance.id}` === kept,
   );
   return instanceRows({ ...candidate, visibleInstances }).map((row) => ({ ...row, isAutomatic: true }));
 };
 
 /** Returns a row for each step of the service, on each node that has the step's unit. */
-const stepRowsOf = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
+const serviceStepRows = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
   cluster.topology.firstBoot.steps
     .filter(({ service }) => service === name)
     .flatMap((step) =>
@@ -127,30 +134,30 @@ const stepRowsOf = ({ name }: Service, cluster: Cluster): readonly StepRow[] =>
 
 /** Returns the branch of a service, with its broken instances and steps and, when it is unfolded, all others. */
 const serviceBranch = (
-  candidate: Candidate,
+  candidate: FilteredService,
   layout: Layout,
   dependency: Pick<ServiceRow, 'edge' | 'also'>,
 ): Branch => {
   const { unfolded, steps, cluster } = layout;
-  const { service, state, instances, visibleInstances, opened } = candidate;
+  const { service, state, instances, visibleInstances, isUnfoldedByFilter } = candidate;
   const id = `service:${service.name}`;
-  const foldable = visibleInstances.length > 0 && !opened;
+  const foldable = visibleInstances.length > 0 && !isUnfoldedByFilter;
   const folded = foldable && !unfolded.has(id);
   const failedSteps = steps.filter(({ step }) => step.service === service.name);
-  const otherSteps = folded || opened ? [] : stepRowsOf(service, cluster);
-  const below = [
+  const otherSteps = folded || isUnfoldedByFilter ? [] : serviceStepRows(service, cluster);
+  const childRows = [
     ...failedSteps,
     ...(folded ? brokenInstanceRows(candidate, layout) : instanceRows(candidate)),
     ...otherSteps.filter((row) => !failedSteps.some((failed) => failed.id === row.id)),
   ];
   return {
     row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, ...dependency },
-    children: below.map((row) => ({ row, children: [] })),
+    children: childRows.map((row) => ({ row, children: [] })),
   };
 };
 
 /** Nests the services by their dependencies. A hidden service passes its children on, so that no match is lost. */
-const dependencyBranches = (layout: Layout, candidates: readonly Candidate[]): readonly Branch[] => {
+const dependencyBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] => {
   const byName = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
   const nest = (nodes: readonly DependencyNode[], hasParent: boolean): readonly Branch[] =>
     nodes.flatMap(({ service, also, edge, children }) => {
@@ -162,17 +169,20 @@ const dependencyBranches = (layout: Layout, candidates: readonly Candidate[]): r
   return nest(dependencyForest(layout.cluster.topology), false);
 };
 
-/** Lists the rows top to bottom. `above` holds the guide lines that pass by these branches; it is absent at the root. */
+/**
+ * Lists the rows top to bottom. `above` holds the guide lines that pass by these branches; it is absent at the root.
+ */
 const flatten = (branches: readonly Branch[], mode: TreeInput['mode'], above?: readonly Guide[]): TreeRow[] =>
   branches.flatMap(({ row, children }, index) => {
     if (above === undefined) return [row, ...flatten(children, mode, [])];
     const isLast = index === branches.length - 1;
     // Among dependencies, only services are joined by lines, so that an instance does not look like a dependant.
     const isUnjoined = mode === 'dependencies' && row.kind !== 'service';
-    const passing = branches.at(-1)?.row.kind === 'service' ? 'line' : 'blank';
-    const prefix: readonly Guide[] = [...above, isUnjoined ? passing : isLast ? 'corner' : 'tee'];
-    const below = flatten(children, mode, [...above, isLast ? 'blank' : 'line']);
-    return [{ ...row, depth: prefix.length, prefix }, ...below];
+    const passingLine = branches.at(-1)?.row.kind === 'service' ? 'line' : 'blank';
+    const joint = isLast ? 'corner' : 'tee';
+    const prefix: readonly Guide[] = [...above, isUnjoined ? passingLine : joint];
+    const descendants = flatten(children, mode, [...above, isLast ? 'blank' : 'line']);
+    return [{ ...row, depth: prefix.length, prefix }, ...descendants];
   });
 
 type Layout = TreeInput & { readonly steps: readonly StepRow[] };
@@ -200,8 +210,8 @@ const instanceText = (service: Service, instance: InstanceState): string =>
   `${service.name} ${service.title} ${instance.node} ${instance.verdict} ${reasonText(instance.reason)}`;
 
 /** True if the filter is a prefix of the instance's id. Operators copy ids such as "chainfire@node02". */
-const isNamed = ({ id }: InstanceState, typed: string): boolean =>
-  id.toLowerCase().startsWith(typed.trim().toLowerCase());
+const matchesId = ({ id }: InstanceState, filterText: string): boolean =>
+  id.toLowerCase().startsWith(filterText.trim().toLowerCase());
 
 /** Whether the topology gives the service this port, or its node has reported that the unit listens there. */
 const listensOn = ({ facts }: Cluster, service: Service, { node }: InstanceState, port: number): boolean =>
@@ -213,19 +223,19 @@ const listensOn = ({ facts }: Cluster, service: Service, { node }: InstanceState
   ].some((one) => one.port === port);
 
 /** With more instances than this, the unhealthy ones are listed first. */
-const IN_ORDER_MAX = 12;
+const MAX_UNSORTED_INSTANCES = 12;
 
 const candidateOf = (
   service: Service,
   input: TreeInput,
   tagsOf: ReadonlyMap<NodeName, readonly string[]>,
   matches: Filter | undefined,
-): Candidate | undefined => {
+): FilteredService | undefined => {
   const state = input.cluster.services.get(service.name);
   if (state === undefined) return undefined;
   const instances = instancesOf(input.cluster, service.name);
-  const isHit = matches === undefined || matches(serviceText(service, state));
-  const hits = isHit
+  const matchesService = matches === undefined || matches(serviceText(service, state));
+  const matchingInstances = matchesService
     ? instances
     : instances.filter(
         (instance) =>
@@ -234,32 +244,35 @@ const candidateOf = (
             tagsOf.get(instance.node),
           ) ||
           listensOn(input.cluster, service, instance, Number(input.filter.replace(':', ''))) ||
-          isNamed(instance, input.filter),
+          matchesId(instance, input.filter),
       );
-  if (!isHit && hits.length === 0) return undefined;
-  const { healthy = [], other = [] } = Object.groupBy(hits, ({ verdict }) =>
+  if (!matchesService && matchingInstances.length === 0) return undefined;
+  const { healthy = [], other = [] } = Object.groupBy(matchingInstances, ({ verdict }) =>
     verdict === 'ok' ? 'healthy' : 'other',
   );
-  const visibleInstances = hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
-  return { service, state, instances, visibleInstances, opened: !isHit };
+  const visibleInstances =
+    matchingInstances.length > MAX_UNSORTED_INSTANCES ? [...other, ...healthy] : matchingInstances;
+  return { service, state, instances, visibleInstances, isUnfoldedByFilter: !matchesService };
 };
 
-const filteredServices = (input: TreeInput): readonly Candidate[] => {
+const filteredServices = (input: TreeInput): readonly FilteredService[] => {
   const { topology, inventory } = input.cluster;
   const matches = filterOf(input.filter);
   const tagsOf = new Map(inventory.nodes.map(({ name, tags }) => [name, tags]));
   return topology.services.flatMap((service) => candidateOf(service, input, tagsOf, matches) ?? []);
 };
 
-const levelBranches = (layout: Layout, candidates: readonly Candidate[]): readonly Branch[] =>
-  layout.cluster.levels.flatMap((judged): Branch | [] => {
-    const members = candidates.filter((candidate) => candidate.service.level === judged.number);
+const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] =>
+  layout.cluster.levels.flatMap((evaluatedLevel): Branch | [] => {
+    const members = candidates.filter((candidate) => candidate.service.level === evaluatedLevel.number);
     if (members.length === 0) return [];
     const hasFailedStep = layout.steps.some(
-      ({ step, state }) => state && judged.services.includes(step.service ?? ''),
+      ({ step, state }) => state && evaluatedLevel.services.includes(step.service ?? ''),
     );
     const level: LevelState =
-      judged.verdict === 'ok' && hasFailedStep ? { ...judged, verdict: 'degraded' } : judged;
+      evaluatedLevel.verdict === 'ok' && hasFailedStep
+        ? { ...evaluatedLevel, verdict: 'degraded' }
+        : evaluatedLevel;
     // A match of the filter is never hidden.
     const foldable = layout.filter === '';
     const folded = foldable && layout.foldedLevels?.has(level.number) === true;
@@ -282,14 +295,14 @@ const namedCauses = ({ causes, warnings, headline }: Cluster): readonly Finding[
 const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
   if (filter !== '') return [];
   const nodes = [...cluster.nodes.values()];
-  const listed = [
+  const faultyNodes = [
     ...namedCauses(cluster).map(({ subjects }) =>
-      subjects.flatMap((one) => (one.kind === 'node' ? one.node : [])),
+      subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : [])),
     ),
     nodes.flatMap(({ name, failedUnits }) => (cluster.verdict === 'ok' && failedUnits?.length ? name : [])),
   ].flatMap((names) => names.slice(0, NODE_ROWS_MAX));
   return nodes
-    .filter(({ name }) => listed.includes(name) || `node:${name}` === kept)
+    .filter(({ name }) => faultyNodes.includes(name) || `node:${name}` === kept)
     .map((node) => ({ kind: 'node', id: `node:${node.name}`, ...PLAIN_ROOT, node }));
 };
 
@@ -302,11 +315,12 @@ const stepRow = (step: Step, node: NodeName, problems: readonly StepState[]): St
 };
 
 /** Returns rows for steps that are a cause or wait for one. A step that only stopped with its service gets none. */
-const stepRows = ({ cluster, filter, kept: selected, unfolded, mode }: TreeInput): StepRow[] => {
+const problemStepRows = ({ cluster, filter, kept: cursorId, unfolded, mode }: TreeInput): StepRow[] => {
   // A step below an unfolded service has its row there, and must not move when the cursor reaches it.
-  const { service } = stepByName(cluster.topology, /^step:([^@]*)/u.exec(selected ?? '')?.[1] ?? '') ?? {};
+  const selectedStepName = /^step:([^@]*)/u.exec(cursorId ?? '')?.[1] ?? '';
+  const service = stepByName(cluster.topology, selectedStepName)?.service;
   const hasRow = mode !== 'instances' && filter === '' && unfolded.has(`service:${service}`);
-  const kept = hasRow ? undefined : selected;
+  const kept = hasRow ? undefined : cursorId;
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
   if (causes.length === 0 && !kept?.startsWith('step:')) return [];
   const matches = filterOf(filter);
@@ -318,8 +332,8 @@ const stepRows = ({ cluster, filter, kept: selected, unfolded, mode }: TreeInput
         const isListed = steps
           .filter((one) => one === state || one.unit === state?.by)
           .some((one) => causes.some((cause) => hasSubject(cause, stepSubject(one, node))));
-        const isShown = (isListed || id === kept) && (matches?.(`${step.name}@${node}`) ?? true);
-        return isShown ? [row] : [];
+        const isVisible = (isListed || id === kept) && (matches?.(`${step.name}@${node}`) ?? true);
+        return isVisible ? [row] : [];
       })
       .filter(({ id }, index) => index < NODE_ROWS_MAX || id === kept),
   );
@@ -335,9 +349,9 @@ export const isUnnamedLevel = (
 const withoutUnnamedHeadings = (rows: readonly TreeRow[], topology: Topology): readonly TreeRow[] => {
   const isUnnamed = (row: TreeRow | undefined): boolean =>
     row?.kind === 'level' && isUnnamedLevel(topology, row.level);
-  return rows.flatMap((row, at): TreeRow | [] => {
+  return rows.flatMap((row, index): TreeRow | [] => {
     if (isUnnamed(row)) return [];
-    return isUnnamed(rows[at - 1])
+    return isUnnamed(rows[index - 1])
       ? { ...row, prefix: [row.prefix[0] === 'corner' ? 'only' : 'first'] }
       : row;
   });
@@ -346,16 +360,18 @@ const withoutUnnamedHeadings = (rows: readonly TreeRow[], topology: Topology): r
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const candidates = filteredServices(input);
-  const steps = stepRows(input);
+  const steps = problemStepRows(input);
   const nodes = input.cluster.services.size === 0 ? [] : nodeRows(input);
   if (input.mode === 'instances') return [...candidates.flatMap(instanceRows), ...steps, ...nodes];
   const isSystemFolded = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
-  const drawn = candidates.filter(
+  const visibleCandidates = candidates.filter(
     ({ service, state }) => !(isSystemFolded && isFolded(service) && state.verdict === 'ok'),
   );
   const layout = { ...input, steps };
   const branches =
-    input.mode === 'levels' ? levelBranches(layout, candidates) : dependencyBranches(layout, drawn);
+    input.mode === 'levels'
+      ? levelBranches(layout, candidates)
+      : dependencyBranches(layout, visibleCandidates);
   const nested = withoutUnnamedHeadings(flatten(branches, input.mode), input.cluster.topology);
   // A step whose service has no row stands at the end.
   return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
@@ -392,12 +408,12 @@ export type Position = {
  * that is down, late or degraded, then the next that is blocked or unknown. Undefined when all are healthy or starting.
  */
 export const nextPlace = (places: readonly Position[], fromId: string | undefined): string | undefined => {
-  const at = places.findIndex((place) => place.id === fromId);
-  const onwards = [...places.slice(at + 1), ...places.slice(0, at + 1)];
-  const next = (...verdicts: readonly (Verdict | undefined)[]) =>
-    onwards.find(({ verdict }) => verdict !== undefined && verdicts.includes(verdict));
-  const cause = onwards.find(({ isCause }) => isCause === true);
-  return (cause ?? next('down', 'late', 'degraded') ?? next('blocked', 'unknown'))?.id;
+  const index = places.findIndex((place) => place.id === fromId);
+  const searchOrder = [...places.slice(index + 1), ...places.slice(0, index + 1)];
+  const nextWithVerdict = (...verdicts: readonly (Verdict | undefined)[]) =>
+    searchOrder.find(({ verdict }) => verdict !== undefined && verdicts.includes(verdict));
+  const cause = searchOrder.find(({ isCause }) => isCause === true);
+  return (cause ?? nextWithVerdict('down', 'late', 'degraded') ?? nextWithVerdict('blocked', 'unknown'))?.id;
 };
 
 /** True when the row shows a subject of a root cause, or the service of one. */
@@ -434,7 +450,7 @@ export const causeRow = (
   if (causes.length === 0) return rows.find((row) => isCauseRow(row, warnings.slice(0, 1)));
   // A sentence without a known cause has nothing to do with the other faults.
   if (headline.cause === undefined) return undefined;
-  const first = causes.filter(({ id }) => id === headline.causes?.[0]?.id);
-  const found = rows.filter((row) => isCauseRow(row, first));
-  return found.find(({ kind }) => kind === 'node') ?? found[0];
+  const firstCause = causes.filter(({ id }) => id === headline.causes?.[0]?.id);
+  const causeRows = rows.filter((row) => isCauseRow(row, firstCause));
+  return causeRows.find(({ kind }) => kind === 'node') ?? causeRows[0];
 };

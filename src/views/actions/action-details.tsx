@@ -25,8 +25,8 @@ const LOG_LINES = 8;
 
 /** "14:01:31, ended 14:01:37". */
 const timesText = ({ timeZone }: AppState, { startedAtMs, endedAtMs }: Action | Rollout): string => {
-  const ended = endedAtMs === undefined ? '' : `, ended ${formatClock(endedAtMs, timeZone)}`;
-  return `${formatClock(startedAtMs, timeZone)}${ended}`;
+  const endText = endedAtMs === undefined ? '' : `, ended ${formatClock(endedAtMs, timeZone)}`;
+  return `${formatClock(startedAtMs, timeZone)}${endText}`;
 };
 
 /** The last log lines of an action's runs, newest last. */
@@ -49,11 +49,11 @@ const RunLog = ({ action }: { readonly action: Action }) => {
 const ActionDetails = ({ action }: { readonly action: Action }) => {
   const state = useAppState();
   const isUnsent = action.isUnsent === true || action.phase === 'waiting';
-  const [first, ...later] = action.plan.commandLines;
+  const [firstCommand, ...laterCommands] = action.plan.commandLines;
   return (
     <>
-      <Field label={isUnsent ? 'not sent' : 'ran'}>{first}</Field>
-      {later.map((command) => (
+      <Field label={isUnsent ? 'not sent' : 'ran'}>{firstCommand}</Field>
+      {laterCommands.map((command) => (
         <Field key={command} label="then">
           {command}
         </Field>
@@ -69,7 +69,7 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
 
 const LABEL_MAX_COLUMNS = 26;
 
-const WAITING: Readonly<Record<StepRole, string>> = {
+const WAITING_STEP_LABELS: Readonly<Record<StepRole, string>> = {
   down: 'down',
   alone: 'isolated leader',
   follower: 'follower',
@@ -89,7 +89,8 @@ const stepSummary = (action: Action | undefined): string => {
 const StepState = ({ step }: { readonly step: RolloutStep }) => {
   const state = useAppState();
   const { dot } = useTheme().symbols;
-  if (step.state === 'waiting') return <Label tone="faint">{`${dot} ${WAITING[step.role]}`}</Label>;
+  if (step.state === 'waiting')
+    return <Label tone="faint">{`${dot} ${WAITING_STEP_LABELS[step.role]}`}</Label>;
   if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
   const { action } = step;
   const { expectedMs } = step.plan;

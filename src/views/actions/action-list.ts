@@ -12,9 +12,9 @@ import { rolloutTone, rolloutVerdict } from '../verdict-words.ts';
 /** Returns "0:24 of about 0:30" for a single action, or "1 of 3 done" for several steps; empty if there is no progress to show. */
 const progressText = (rollout: Rollout, nowMs: number): string => {
   const { plan, state, startedAtMs } = rollout;
-  const single = singleActionOf(rollout);
-  if (state === 'done' || single?.phase === 'waiting') return '';
-  if (single === undefined) return actionCountText(rollout);
+  const singleAction = singleActionOf(rollout);
+  if (state === 'done' || singleAction?.phase === 'waiting') return '';
+  if (singleAction === undefined) return actionCountText(rollout);
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 

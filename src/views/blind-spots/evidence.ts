@@ -13,14 +13,15 @@ export const proofText = (state: AppState): string => {
   const sinceMs = healthySinceMs ?? nowMs;
   const since = (nowMs - sinceMs < DAY_MS ? formatClock : formatDateTime)(sinceMs, state.timeZone);
   const checks = [...cluster.instances.values()].flatMap((one) => one.checks);
-  const passed = checks.filter(({ verdict }) => verdict === 'ok').length;
-  const proof = passed === 0 ? '' : `${plural(passed, 'check')} ${passed === 1 ? 'passes' : 'pass'}.`;
+  const passedCount = checks.filter(({ verdict }) => verdict === 'ok').length;
+  const checksText =
+    passedCount === 0 ? '' : `${plural(passedCount, 'check')} ${passedCount === 1 ? 'passes' : 'pass'}.`;
   const hasRecovered = events.some(
     ({ subject, to }) => subject.kind === 'cluster' && to !== 'ok' && to !== 'unknown',
   );
   return healthySinceMs === undefined
-    ? proof
-    : `Healthy since ${since}${hasRecovered ? '' : ' or earlier'}. ${proof}`;
+    ? checksText
+    : `Healthy since ${since}${hasRecovered ? '' : ' or earlier'}. ${checksText}`;
 };
 
 /** Says what the access logs show, or that they have shown no request. */

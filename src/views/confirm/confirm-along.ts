@@ -1,4 +1,7 @@
-/** Lists the units that stop or start along with an action's target, and those that do not. */
+/**
+ * Builds the lines of the confirmation about side effects: the units to which systemd propagates the stop or start of
+ * an action's target, and the units that stay down.
+ */
 
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -8,29 +11,32 @@ import type { RolloutPlan } from '../../model/rollout.ts';
 import type { Topology } from '../../model/topology.ts';
 import { type Detail, type Entry, plainWhen, tookText, unitsText } from './entry.ts';
 
-type Names = (units: readonly string[]) => string;
+type FormatUnits = (units: readonly string[]) => string;
 
 /** "flaredb and iam restart", "iam stops". */
-const alongText = (units: readonly string[], verb: string, names: Names): string =>
-  `${names(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
+const unitsWithVerb = (units: readonly string[], verb: string, formatUnits: FormatUnits): string =>
+  `${formatUnits(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
 
-const sideEffects = (plan: Plan, units: readonly string[], verb: string, names: Names): readonly Entry[] => {
+const sideEffectEntries = (
+  plan: Plan,
+  units: readonly string[],
+  verb: string,
+  formatUnits: FormatUnits,
+): readonly Entry[] => {
   // The sentences about side effects may name other units.
-  const nothing =
+  const noEffectText =
     plan.effects === undefined ? 'No other units are affected' : 'Only the units named below are affected';
-  const took = verbs[plan.verb].leavesDown ? '' : tookText(plan);
-  return plainWhen(
-    'effect',
-    `${units.length === 0 ? nothing : `${alongText(units, verb, names)}, too`}.${took}`,
-  );
+  const duration = verbs[plan.verb].leavesDown ? '' : tookText(plan);
+  const effect = units.length === 0 ? noEffectText : `${unitsWithVerb(units, verb, formatUnits)}, too`;
+  return plainWhen('effect', `${effect}.${duration}`);
 };
 
 /** Lists the dependants that are down and that the action does not start. */
-const leavesEntries = ({ leavesStopped, verb }: Plan, names: Names): readonly Entry[] => {
-  const next = verb === 'restart' ? 'start them next' : 'bring up the node next';
+const leftStoppedEntries = ({ leavesStopped, verb }: Plan, formatUnits: FormatUnits): readonly Entry[] => {
+  const advice = verb === 'restart' ? 'start them next' : 'bring up the node next';
   return leavesStopped.length === 0
     ? []
-    : plainWhen('leaves', `${names(leavesStopped)} stopped: ${next}`, 'degraded');
+    : plainWhen('leaves', `${formatUnits(leavesStopped)} stopped: ${advice}`, 'degraded');
 };
 
 /** A stop ends when its units are down: starting them again takes another action. */
@@ -41,7 +47,7 @@ const undoText = ({ takesAlong, target, unit, hazards, effects }: Plan): string 
   return (hazards ?? effects) ? 'start it' : 'start it: it does not start by itself';
 };
 
-const THEN = {
+const CONSEQUENCES = {
   'reset-failed': 'you can start it again: it does not start by itself',
   reload: 'it reads its configuration again, and may exit if that is invalid',
   'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
@@ -49,15 +55,22 @@ const THEN = {
   kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
 } as const;
 
+const effectOnDependants = (verb: RolloutPlan['verb']): string => {
+  if (verb === 'kill') return 'may stop';
+  return verb === 'stop' ? 'stop' : 'restart';
+};
+
 /** Returns the entries that say which other units stop or start, and which stay down. */
 export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: Detail): readonly Entry[] => {
-  const names: Names = (units) => unitsText(units, topology, detail);
+  const formatUnits: FormatUnits = (units) => unitsText(units, topology, detail);
   const plan = singlePlanOf(rollout);
   if (rollout.own?.reboots) return plainWhen('effect', 'Everything on a node stops while it reboots.');
   if (plan === undefined) {
     const units = [...new Set(rollout.steps.flatMap((step) => step.plan.takesAlong))];
-    const effect = rollout.verb === 'kill' ? 'may stop' : rollout.verb === 'stop' ? 'stop' : 'restart';
-    return units.length === 0 ? [] : plainWhen('effect', `${alongText(units, effect, names)}, too.`);
+    const effect = effectOnDependants(rollout.verb);
+    return units.length === 0
+      ? []
+      : plainWhen('effect', `${unitsWithVerb(units, effect, formatUnits)}, too.`);
   }
   const { verb, takesAlong, starts } = plan;
   switch (verb) {
@@ -65,27 +78,36 @@ export const alongEntries = (rollout: RolloutPlan, topology: Topology, detail: D
     case 'rerun': {
       // If the rerun unit fails again, systemd does not start the units that require it.
       const isRisky = verb === 'rerun' && takesAlong.length > 0;
-      const stopped = `${alongText(takesAlong, 'stay', names)} stopped until you bring up the node`;
+      const failureEffect = `${unitsWithVerb(takesAlong, 'stay', formatUnits)} stopped until you bring up the node`;
       return [
-        ...sideEffects(plan, takesAlong, 'restart', names),
-        ...(isRisky ? plainWhen('if it fails', stopped) : []),
-        ...leavesEntries(plan, names),
+        ...sideEffectEntries(plan, takesAlong, 'restart', formatUnits),
+        ...(isRisky ? plainWhen('if it fails', failureEffect) : []),
+        ...leftStoppedEntries(plan, formatUnits),
       ];
     }
     case 'run':
       return plainWhen(
         'counts as',
-        `a restart of ${plan.target.kind === 'node' ? 'the whole node' : names([...plan.units, ...takesAlong])}`,
+        `a restart of ${plan.target.kind === 'node' ? 'the whole node' : formatUnits([...plan.units, ...takesAlong])}`,
       );
     case 'stop':
-      return [...sideEffects(plan, takesAlong, 'stop', names), ...plainWhen('to undo', undoText(plan))];
+      return [
+        ...sideEffectEntries(plan, takesAlong, 'stop', formatUnits),
+        ...plainWhen('to undo', undoText(plan)),
+      ];
     case 'start':
-      return [...sideEffects(plan, starts, 'start', names), ...leavesEntries(plan, names)];
+      return [
+        ...sideEffectEntries(plan, starts, 'start', formatUnits),
+        ...leftStoppedEntries(plan, formatUnits),
+      ];
     case 'kill':
-      return [...plainWhen('then', THEN.kill), ...sideEffects(plan, takesAlong, 'may stop', names)];
+      return [
+        ...plainWhen('then', CONSEQUENCES.kill),
+        ...sideEffectEntries(plan, takesAlong, 'may stop', formatUnits),
+      ];
     case 'bring-up':
-      return starts.length === 0 ? [] : plainWhen('starts', `${names(starts)}.${tookText(plan)}`);
+      return starts.length === 0 ? [] : plainWhen('starts', `${formatUnits(starts)}.${tookText(plan)}`);
     default:
-      return plainWhen('then', THEN[verb]);
+      return plainWhen('then', CONSEQUENCES[verb]);
   }
 };

@@ -95,13 +95,13 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
       const node = state.cluster.nodes.get(target.node);
       const tone = node?.verdict ?? 'unknown';
       if (plan.verb !== 'bring-up') return { parts: [tone, reasonText(node?.reason)], tone };
-      const down = plan.starts.length + plan.leftDown.length;
-      return { parts: [`${plural(down, 'unit')} down`], tone };
+      const downCount = plan.starts.length + plan.leftDown.length;
+      return { parts: [`${plural(downCount, 'unit')} down`], tone };
     }
   }
 };
 
-const nowEntry = (plan: Plan, chosen: string | undefined, state: AppState): Entry => {
+const currentStateEntry = (plan: Plan, chosen: string | undefined, state: AppState): Entry => {
   const { parts, tone } = statusText(plan, state);
   const status = parts.filter((part) => part !== '').join(', ');
   return { label: 'state', text: chosen === undefined ? status : `${status} · ${chosen}`, tone };
@@ -117,18 +117,25 @@ const leftDownEntries = (plan: Plan): readonly Entry[] =>
 /** For a service with several units on the node, names the units that the action applies to. */
 const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState): readonly Entry[] => {
   const service = target.kind === 'instance' ? serviceByName(topology, target.service) : undefined;
-  const all = service === undefined ? [] : unitsOf(service, facts.units.get(target.node));
-  if (all.length < 2) return [];
-  const others = all.length - units.length;
+  const serviceUnits = service === undefined ? [] : unitsOf(service, facts.units.get(target.node));
+  if (serviceUnits.length < 2) return [];
+  const untouchedCount = serviceUnits.length - units.length;
   const names = sentenceList(units.map(unitLabel));
   // The command names them, too.
-  const whole = all.length > UNITS_NAMED_MAX ? `all ${all.length} units` : `all units: ${names}`;
-  const text = others === 0 ? whole : `${names}, not the other ${others === 1 ? 'one' : others}`;
+  const allUnitsText =
+    serviceUnits.length > UNITS_NAMED_MAX ? `all ${serviceUnits.length} units` : `all units: ${names}`;
+  const text =
+    untouchedCount === 0
+      ? allUnitsText
+      : `${names}, not the other ${untouchedCount === 1 ? 'one' : untouchedCount}`;
   return [{ label: verb, text, tone: 'plain' }];
 };
 
 /** Warns that a group's votes are not reliable while it has more than one leader. */
-const concurrentEntries = (quorum: readonly QuorumForecast[], { services }: Cluster): readonly Entry[] => {
+const multipleLeaderEntries = (
+  quorum: readonly QuorumForecast[],
+  { services }: Cluster,
+): readonly Entry[] => {
   const leaders = quorum
     .map(({ service }) => concurrentLeadersOf(services.get(service) ?? {}))
     .find((nodes) => nodes.length > 0);
@@ -138,12 +145,12 @@ const concurrentEntries = (quorum: readonly QuorumForecast[], { services }: Clus
 
 /** Groups with the same forecast share an entry. */
 const quorumEntries = (quorum: readonly QuorumForecast[], cluster: Cluster): readonly Entry[] => {
-  const alike = [...Map.groupBy(quorum, (one) => forecastEntry(one, '').text).values()];
-  const forecasts = alike.flatMap((same, index): Entry | [] => {
-    const names = sentenceList(same.map(({ service }) => service));
-    return same[0] ? { label: index === 0 ? 'quorum' : '', ...forecastEntry(same[0], names) } : [];
+  const groups = [...Map.groupBy(quorum, (one) => forecastEntry(one, '').text).values()];
+  const forecasts = groups.flatMap((group, index): Entry | [] => {
+    const names = sentenceList(group.map(({ service }) => service));
+    return group[0] ? { label: index === 0 ? 'quorum' : '', ...forecastEntry(group[0], names) } : [];
   });
-  return [...forecasts, ...concurrentEntries(quorum, cluster)];
+  return [...forecasts, ...multipleLeaderEntries(quorum, cluster)];
 };
 
 /** True if unwatched members may or may not keep the quorum. No loss is forecast then, but one is possible. */
@@ -152,7 +159,10 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
   quorum.every(({ now, needed }) => now >= needed);
 
 /** "No impact" is stated only for a healthy cluster with described capabilities, and a plan without a risk. */
-const usersEntries = (plan: Pick<Plan, 'users' | 'risk' | 'quorum'>, cluster: Cluster): readonly Entry[] => {
+const userImpactEntries = (
+  plan: Pick<Plan, 'users' | 'risk' | 'quorum'>,
+  cluster: Cluster,
+): readonly Entry[] => {
   if (plan.users.length > 0) return listed('users', combinedImpact(plan.users), 'flag');
   if (isQuorumAtStake(plan))
     return plainWhen('users', 'The impact is not known, because the quorum may be lost.', 'flag');
@@ -170,7 +180,7 @@ const UPDATES = {
 } as const;
 
 /** Why the plan may not run, or else what has happened to it while the dialog was open. */
-const mayRunEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
+const refusalOrUpdateEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
   update !== undefined && plan.refusals.length === 0
     ? [UPDATES[update]]
     : listed('refused', plan.refusals, 'down');
@@ -178,9 +188,10 @@ const mayRunEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
 /** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */
 export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts): readonly Entry[] => {
   const [unit] = plans.flatMap(({ target, commands }) => {
-    const cleared = commands.slice(0, -1).flat();
+    // The commands before the main one prepare it, for example with `reset-failed`.
+    const preparationArgs = commands.slice(0, -1).flat();
     const units = facts.units.get(target.node)?.units ?? [];
-    return units.filter((one) => hitStartLimit(one) && cleared.includes(systemdName(one.unit)));
+    return units.filter((one) => hitStartLimit(one) && preparationArgs.includes(systemdName(one.unit)));
   });
   return plainWhen('limit', unit && `the start limit of ${unitLabel(unit.unit)} is cleared first`, 'plain');
 };
@@ -198,31 +209,31 @@ const skipEntries = (plans: readonly Plan[]): readonly Entry[] => {
 const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
   const { node } = plan.target;
   const rights = isUserUnit(plan.unit) || plan.own ? undefined : facts.rights.get(node);
-  const awaited = (plan.behind ?? []).map((action) => `until ${actionName(action)} ends`);
+  const waitTexts = (plan.behind ?? []).map((action) => `until ${actionName(action)} ends`);
   return [
-    ...listed('waits', awaited, 'degraded'),
+    ...listed('waits', waitTexts, 'degraded'),
     ...plainWhen('rights', rightsDoubt(node, rights), 'degraded'),
     ...listed('pending', plan.pending.map(pendingText), 'degraded'),
   ];
 };
 
 /** Returns a line for each unit, such as "/etc/haproxy/haproxy.cfg is newer than the running process on node01". */
-const untriedTexts = (plans: readonly Plan[], cluster: Cluster): readonly string[] => {
-  const all = plans.flatMap(({ changes, target: { node } }) =>
+const changedFileTexts = (plans: readonly Plan[], cluster: Cluster): readonly string[] => {
+  const changedFiles = plans.flatMap(({ changes, target: { node } }) =>
     untriedFiles(cluster, changes).map((files) => ({ ...files, node })),
   );
-  const lines = [...Map.groupBy(all, ({ unit }) => unit).values()].map((same) => {
-    const [first, ...others] = new Set(same.flatMap(({ paths }) => paths));
+  const lines = [...Map.groupBy(changedFiles, ({ unit }) => unit).values()].map((group) => {
+    const [first, ...otherPaths] = new Set(group.flatMap(({ paths }) => paths));
     const files =
-      others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
-    return `${files} newer than the running process on ${listNodes([...new Set(same.map(({ node }) => node))])}`;
+      otherPaths.length === 0 ? `${first} is` : `${first} and ${plural(otherPaths.length, 'other file')} are`;
+    return `${files} newer than the running process on ${listNodes([...new Set(group.map(({ node }) => node))])}`;
   });
   return [...new Set(lines)];
 };
 
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
   ...plainWhen('warning', startWarning(plans, cluster), 'flag'),
-  ...listed('changed', untriedTexts(plans, cluster), 'degraded'),
+  ...listed('changed', changedFileTexts(plans, cluster), 'degraded'),
 ];
 
 const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
@@ -245,36 +256,38 @@ const adHocEntries = (plan: RolloutPlan, command: OwnCommand, detail: Detail): r
 /** Returns the entries, the most important first, and the commands last. */
 export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
   const { plan, chosen, recent = [] } = dialog;
-  if (isAdHoc(plan.own)) return [...mayRunEntries(dialog), ...adHocEntries(plan, plan.own, detail)];
+  if (isAdHoc(plan.own)) return [...refusalOrUpdateEntries(dialog), ...adHocEntries(plan, plan.own, detail)];
   const { cluster, facts } = state;
   const isBrief = detail === 'brief';
   const plans = plan.steps.map((step) => step.plan);
-  const single = singlePlanOf(plan);
-  const safer = single ? saferThan(single, cluster) : saferThanAll(plans, cluster);
+  const singlePlan = singlePlanOf(plan);
+  const interrupts = !singlePlan || verbs[singlePlan.verb].interrupts;
+  const explainsSafety = !isBrief && !plan.risk && plan.refusals.length === 0;
+  const saferAlternative = singlePlan ? saferThan(singlePlan, cluster) : saferThanAll(plans, cluster);
   return [
-    ...mayRunEntries(dialog),
+    ...refusalOrUpdateEntries(dialog),
     ...plainWhen('retry', retryWarning(cluster, plans), 'flag'),
-    ...(!single || verbs[single.verb].interrupts ? usersEntries(plan, cluster) : []),
+    ...(interrupts ? userImpactEntries(plan, cluster) : []),
     ...hazardEntries(plans),
     ...listed('not proved', unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')), 'flag'),
     ...quorumEntries(plan.quorum, cluster),
-    ...(single ? unitsEntry(single, state) : []),
+    ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
     ...warningEntries(plans, cluster),
-    ...(single ? delayEntries(single, facts) : []),
+    ...(singlePlan ? delayEntries(singlePlan, facts) : []),
     ...plainWhen('limit', startLimitWarning(plans, facts, cluster.atMs), 'degraded'),
     // Two operators who repair the same thing at once disturb each other.
     ...listed('recent', [...foreignActionTexts(plans, cluster.atMs), ...recent].slice(0, 2), 'degraded'),
-    ...(single ? [] : orderEntries(plan, cluster, detail)),
-    ...plainWhen('safer', plan.verb === 'fix' ? undefined : safer, 'degraded'),
+    ...(singlePlan ? [] : orderEntries(plan, cluster, detail)),
+    ...plainWhen('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
     ...alongEntries(plan, state.topology, detail),
     ...listed('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
-    ...(single ? leftDownEntries(single) : paceEntries(plan, detail)),
-    ...(single && (!isBrief || chosen !== undefined) ? [nowEntry(single, chosen, state)] : []),
-    ...(single || !isBrief ? clearedLimitEntries(plans, facts) : []),
-    ...(isBrief || plan.risk || plan.refusals.length > 0
-      ? []
-      : listed('why safe', safeTexts(plans), 'plain')),
+    ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
+    ...(singlePlan && (!isBrief || chosen !== undefined)
+      ? [currentStateEntry(singlePlan, chosen, state)]
+      : []),
+    ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),
+    ...(explainsSafety ? listed('why safe', safeTexts(plans), 'plain') : []),
     ...commandEntries(plan, detail),
   ];
 };

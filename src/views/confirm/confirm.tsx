@@ -44,7 +44,7 @@ const Reason = ({ text, given, labelColumns }: Why & Labelled) => (
   </Row>
 );
 
-const TypeName = ({ name, typed, instruction, riskBeside, riskAbove }: NamePrompt) => (
+const NameInput = ({ name, typed, instruction, riskBeside, riskAbove }: NamePrompt) => (
   <>
     {riskAbove.length > 0 && <Cell tone="strong">{riskAbove.join('\n')}</Cell>}
     <Row gap={1}>
@@ -63,7 +63,7 @@ export const PromptRows = ({ reason, prompt, labelColumns }: PromptRowsProps) =>
     {prompt.kind === 'reason' && <Label tone="faint">A reason is required; the audit keeps it.</Label>}
     {prompt.kind === 'maintenance' && <Label tone="faint">Nothing is sent to a node.</Label>}
     {prompt.kind === 'refused' && <Label tone="down">It cannot run now.</Label>}
-    {prompt.kind === 'name' && <TypeName {...prompt} />}
+    {prompt.kind === 'name' && <NameInput {...prompt} />}
   </Stack>
 );
 
@@ -79,8 +79,8 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
     <Panel title={<Label> {title} </Label>} alignSelf="flex-start" marginLeft={1} paddingX={1}>
       <Stack width={columns}>
         <Stack height={height}>
-          {[...rows.entries()].map(([place, row]) => (
-            <EntryRow key={place} {...row} labelColumns={labelColumns} />
+          {[...rows.entries()].map(([index, row]) => (
+            <EntryRow key={index} {...row} labelColumns={labelColumns} />
           ))}
         </Stack>
         <PromptRows reason={dialog.why} prompt={prompt} labelColumns={labelColumns} />

@@ -14,30 +14,31 @@ import { entriesOf } from './confirm-entries.ts';
 import { type Detail, type Entry, listed, plainWhen } from './entry.ts';
 
 /** Divides rows into the `foot`, which stands on every page, and the `body`, of which a page has `pageRows`. */
-const paging = (rows: readonly Entry[], pinned: number, space: number) => {
-  const foot = pinned > 0 && 2 * pinned < space ? rows.slice(-pinned) : [];
+const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: number) => {
+  const foot = pinnedRows > 0 && 2 * pinnedRows < space ? rows.slice(-pinnedRows) : [];
   const body = rows.slice(0, rows.length - foot.length);
   return { body, foot, pageRows: Math.max(1, space - foot.length - 1) };
 };
 
 /**
- * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinned` of
+ * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinnedRows` of
  * them stand on every page, if that leaves half of it. `key` turns to the next page.
  */
 export const cutTo = (
   rows: readonly Entry[],
-  pinned: number,
+  pinnedRows: number,
   space: number,
   page: number,
   key: string,
 ): readonly Entry[] => {
   if (rows.length <= space) return rows;
-  const { body, foot, pageRows: size } = paging(rows, pinned, space);
+  const { body, foot, pageRows: size } = splitForPaging(rows, pinnedRows, space);
   const pages = Math.ceil(body.length / size);
   const from = (((page % pages) + pages) % pages) * size;
-  const left = body.length - from - size;
-  const more = left > 0 ? `${key} shows ${plural(left, 'more line')}` : `${key} returns to the start`;
-  return [...body.slice(from, from + size), ...plainWhen('', more, 'key'), ...foot].slice(0, space);
+  const remainingRows = body.length - from - size;
+  const pagingHint =
+    remainingRows > 0 ? `${key} shows ${plural(remainingRows, 'more line')}` : `${key} returns to the start`;
+  return [...body.slice(from, from + size), ...plainWhen('', pagingHint, 'key'), ...foot].slice(0, space);
 };
 
 export type NamePrompt = {
@@ -63,14 +64,14 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   const instruction = `Type ${name} to continue:`;
   const sentence = risk === undefined ? '' : riskWords(risk).sentence;
   // The caret needs a column, too.
-  const isBeside = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
+  const fitsInline = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
   return {
     kind: 'name',
     name,
     typed: dialog.typed,
     instruction,
-    riskBeside: isBeside ? sentence : '',
-    riskAbove: isBeside ? [] : wrap(sentence, columns),
+    riskBeside: fitsInline ? sentence : '',
+    riskAbove: fitsInline ? [] : wrap(sentence, columns),
   };
 };
 
@@ -80,10 +81,10 @@ const promptHeight = (prompt: Prompt): number =>
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 104;
 /** The space that the panel's border and margins take. */
-const AROUND = { columns: 6, rows: 2 } as const;
+const PANEL_FRAME = { columns: 6, rows: 2 } as const;
 
 /** The title of each confirmation about a running action, and the entry that explains the effect of a yes. */
-const STEERS: Readonly<
+const ROLLOUT_CONTROLS: Readonly<
   Record<SteerDialog['how'], { readonly title: string; readonly label: string; readonly text: string }>
 > = {
   resume: { title: 'Resume', label: 'runs', text: 'the next step, then the others' },
@@ -122,7 +123,7 @@ export const dialogTitle = (dialog: Dialog): string => {
     case 'maintenance':
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
-      return `${STEERS[dialog.how].title} ${dialog.name}`;
+      return `${ROLLOUT_CONTROLS[dialog.how].title} ${dialog.name}`;
   }
 };
 
@@ -135,7 +136,7 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
     case 'maintenance':
       return maintenanceEntries(dialog);
     case 'steer':
-      return [{ ...STEERS[dialog.how], tone: 'plain' }];
+      return [{ ...ROLLOUT_CONTROLS[dialog.how], tone: 'plain' }];
   }
 };
 
@@ -150,10 +151,16 @@ const warningsEnd = (entries: readonly Entry[]): number =>
   entries.findIndex(({ label }) => !WARNING_LABELS.includes(label));
 
 /** Moves the commands directly below the refusals, the impact on users, the hazards and the votes. */
-const commandsEarly = (entries: readonly Entry[]): readonly Entry[] => {
-  const from = entries.findIndex(({ label }) => label === 'first' || label === 'runs');
-  const to = warningsEnd(entries);
-  return from < 0 ? entries : [...entries.slice(0, to), ...entries.slice(from), ...entries.slice(to, from)];
+const moveCommandsUp = (entries: readonly Entry[]): readonly Entry[] => {
+  const commandsIndex = entries.findIndex(({ label }) => label === 'first' || label === 'runs');
+  const insertIndex = warningsEnd(entries);
+  return commandsIndex < 0
+    ? entries
+    : [
+        ...entries.slice(0, insertIndex),
+        ...entries.slice(commandsIndex),
+        ...entries.slice(insertIndex, commandsIndex),
+      ];
 };
 
 type Confirmation = {
@@ -168,6 +175,19 @@ type Confirmation = {
   readonly unreadable: string | undefined;
 };
 
+/** True if the pages up to `page` contain the warnings and the command, which the operator must read before a yes. */
+const hasReachedEssentialRows = (
+  rows: readonly Entry[],
+  pinnedRows: number,
+  space: number,
+  page: number,
+): boolean => {
+  const { body, foot, pageRows } = splitForPaging(rows, pinnedRows, space);
+  // A command that cannot be repeated on every page is on the last one.
+  const essentialRows = foot.length < pinnedRows ? rows.length : Math.min(body.length, warningsEnd(rows));
+  return rows.length <= space || (Math.max(0, page) + 1) * pageRows >= essentialRows;
+};
+
 /** Lays out the dialog for a viewport of `size`. `moreKey` is the label of the key that turns the page. */
 export const confirmationFor = (
   state: AppState,
@@ -175,25 +195,22 @@ export const confirmationFor = (
   size: Size,
   moreKey: string,
 ): Confirmation => {
-  const columns = Math.min(size.columns, MAX_COLUMNS) - AROUND.columns;
+  const columns = Math.min(size.columns, MAX_COLUMNS) - PANEL_FRAME.columns;
   const prompt = promptFor(dialog, columns);
-  const free = size.rows - AROUND.rows - promptHeight(prompt) - (dialog.why ? 1 : 0);
-  const space = Math.max(1, free);
+  const freeRows = size.rows - PANEL_FRAME.rows - promptHeight(prompt) - (dialog.why ? 1 : 0);
+  const space = Math.max(1, freeRows);
   const { page = 0, isInFull = false } = dialog.kind === 'confirm' ? dialog : {};
   const entries = isInFull
-    ? commandsEarly(dialogEntries(state, dialog, 'full'))
+    ? moveCommandsUp(dialogEntries(state, dialog, 'full'))
     : dialogEntries(state, dialog, 'brief');
   const labelColumns = 2 + Math.max(...entries.map(({ label }) => label.length));
-  const all = entries.flatMap((entry) => wrapEntry(entry, columns - labelColumns));
-  // A refused plan pins no command, because the reason for the refusal matters more.
-  const pinned =
-    isInFull || prompt.kind === 'refused' ? 0 : all.filter(({ tone }) => tone === 'strong').length;
-  const rows = cutTo(all, pinned, space, page, moreKey);
-  const { body, foot, pageRows } = paging(all, pinned, space);
-  // A command that cannot stand on every page is on the last one.
-  const mustRead = foot.length < pinned ? all.length : Math.min(body.length, warningsEnd(all));
-  const isRead = all.length <= space || (Math.max(0, page) + 1) * pageRows >= mustRead;
-  const readOn = isRead ? undefined : `Read the rest first: press ${moreKey}.`;
-  const unreadable = free < 1 ? 'the terminal is too small to show the confirmation' : readOn;
-  return { rows, columns, labelColumns, height: Math.min(all.length, space), prompt, unreadable };
+  const allRows = entries.flatMap((entry) => wrapEntry(entry, columns - labelColumns));
+  // The rows of the command have the tone `strong`. A refused plan pins none, because the refusal matters more.
+  const pinnedRows =
+    isInFull || prompt.kind === 'refused' ? 0 : allRows.filter(({ tone }) => tone === 'strong').length;
+  const rows = cutTo(allRows, pinnedRows, space, page, moreKey);
+  const isRead = hasReachedEssentialRows(allRows, pinnedRows, space, page);
+  const readMoreHint = isRead ? undefined : `Read the rest first: press ${moreKey}.`;
+  const unreadable = freeRows < 1 ? 'the terminal is too small to show the confirmation' : readMoreHint;
+  return { rows, columns, labelColumns, height: Math.min(allRows.length, space), prompt, unreadable };
 };

@@ -1,4 +1,4 @@
-/** Defines an entry of the confirmation, and helpers to build entries. */
+/** Defines an entry, which is one labelled line of the confirmation dialog, and helpers to build entries. */
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan } from '../../model/action.ts';
@@ -21,10 +21,10 @@ export type Detail = 'full' | 'brief';
 
 /** Lists units. Services are always named; boot steps, which have done their work, only in full. */
 export const unitsText = (units: readonly string[], topology: Topology, detail: Detail): string => {
-  const named = units.filter((unit) => stepByName(topology, unit) === undefined);
-  const steps = units.length - named.length;
-  if (detail === 'full' || steps === 0) return sentenceList(units.map(unitLabel));
-  return sentenceList([...named.map(unitLabel), plural(steps, 'boot step')]);
+  const serviceUnits = units.filter((unit) => stepByName(topology, unit) === undefined);
+  const stepCount = units.length - serviceUnits.length;
+  if (detail === 'full' || stepCount === 0) return sentenceList(units.map(unitLabel));
+  return sentenceList([...serviceUnits.map(unitLabel), plural(stepCount, 'boot step')]);
 };
 
 /** Returns " It takes about 10 s."; empty for a plan without a documented duration, as most quick steps are. */
@@ -35,6 +35,7 @@ export const tookText = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
 export const spanText = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
+/** Returns one entry for each text. Only the first entry has the label. */
 export const listed = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>
   texts.map((text, index) => ({ label: index === 0 ? label : '', text, tone }));
 
@@ -53,15 +54,15 @@ const shortCommand = ({ target, own, commands }: Plan): string | undefined => {
 };
 
 /** Lists the first plan's commands in the order in which they run, and names the targets that get the same ones. */
-const fullCommands = ([first, ...others]: readonly Plan[]): readonly Entry[] => {
+const fullCommands = ([first, ...otherPlans]: readonly Plan[]): readonly Entry[] => {
   const { commandLines = [], unit } = first ?? {};
-  const isSameUnit = others.every((plan) => plan.own || plan.unit === unit);
-  const names = others.map(({ target }) => (isSameUnit ? target.node : targetName(target)));
+  const isSameUnit = otherPlans.every((plan) => plan.own || plan.unit === unit);
+  const names = otherPlans.map(({ target }) => (isSameUnit ? target.node : targetName(target)));
   const targets = names.length > NAMED_MAX ? plural(names.length, 'other') : sentenceList(names);
   return [
     ...commandLines.slice(0, -1).flatMap((line) => plainWhen('first', line)),
     ...plainWhen('runs', commandLines.at(-1), 'strong'),
-    ...plainWhen('', others.length === 0 ? undefined : `the same on ${targets}`),
+    ...plainWhen('', otherPlans.length === 0 ? undefined : `the same on ${targets}`),
   ];
 };
 
@@ -70,8 +71,8 @@ export const commandEntries = ({ verb, steps }: RolloutPlan, detail: Detail): re
   const plans = steps.map(({ plan }) => plan);
   const isFix = verb === 'fix';
   if (detail === 'full') {
-    const alike = Map.groupBy(plans, ({ commands }) => (isFix ? commands.at(-1)?.join(' ') : ''));
-    return [...alike.values()].flatMap(fullCommands);
+    const plansByCommand = Map.groupBy(plans, ({ commands }) => (isFix ? commands.at(-1)?.join(' ') : ''));
+    return [...plansByCommand.values()].flatMap(fullCommands);
   }
   const command = plans[0] && shortCommand(plans[0]);
   const more = plans.length > 1 && !isFix ? `  +${plans.length - 1} more` : '';

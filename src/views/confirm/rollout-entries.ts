@@ -1,4 +1,7 @@
-/** Builds the lines of the confirmation that only a rollout of several steps has: its order and its pace. */
+/**
+ * Builds the lines of the confirmation that only a rollout of several steps has: its order and its pace. A gated
+ * rollout waits for health between its batches. A fix is the rollout of all automatic repair steps.
+ */
 
 import { causesLeft } from '../../act/plan/fix-steps.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
@@ -21,50 +24,50 @@ const ROLE_LABELS: Partial<Record<StepRole, string>> = {
 /** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */
 const orderText = (plan: RolloutPlan): string => {
   const { steps, gated, batch } = plan;
-  const named = steps.slice(0, NAMED_MAX);
+  const listedSteps = steps.slice(0, NAMED_MAX);
   const numberedStep = ({ plan: { target }, role }: PlannedStep, index: number): string => {
     const number = gated ? `${Math.floor(index / batch) + 1}. ` : '';
     const hasRole = role !== 'plain';
     return `${number}${stepLabel(plan, target)}${hasRole ? ` (${ROLE_LABELS[role] ?? role})` : ''}`;
   };
-  const more = steps.length - named.length;
-  const all = [...named.map(numberedStep), ...(more > 0 ? [`${more} more`] : [])];
-  return all.join(gated ? '  ' : ', ');
+  const omittedCount = steps.length - listedSteps.length;
+  const labels = [...listedSteps.map(numberedStep), ...(omittedCount > 0 ? [`${omittedCount} more`] : [])];
+  return labels.join(gated ? '  ' : ', ');
 };
 
 /** Returns one row for each stage of a fix. The steps are worded as in the header. */
 const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string[] =>
-  [...Map.groupBy(steps, ({ stage }, index) => stage ?? index + 1)].map(([stage, some]) => {
-    const named = some
+  [...Map.groupBy(steps, ({ stage }, index) => stage ?? index + 1)].map(([stage, stageSteps]) => {
+    const listedSteps = stageSteps
       .slice(0, NAMED_MAX)
       .map(({ plan, role }) => `${stepText(topology, plan)}${role === 'leader' ? ' (leader)' : ''}`);
-    return `${stage}. ${named.join(' · ')}${some.length > NAMED_MAX ? ` · ${some.length - NAMED_MAX} more` : ''}`;
+    return `${stage}. ${listedSteps.join(' · ')}${stageSteps.length > NAMED_MAX ? ` · ${stageSteps.length - NAMED_MAX} more` : ''}`;
   });
 
 /** Says in which state a fix leaves the cluster, what it leaves to a person, and which further units it starts. */
 const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
-  const broken = causesLeft(cluster, plan).map(({ where }) => where);
+  const unfixedCauses = causesLeft(cluster, plan).map(({ where }) => where);
   const result =
-    broken.length === 0
+    unfixedCauses.length === 0
       ? plainWhen('result', 'If every step works, nothing is down afterwards.')
-      : plainWhen('result', `This does not fix ${listNames(broken)}.`, 'degraded');
+      : plainWhen('result', `This does not fix ${listNames(unfixedCauses)}.`, 'degraded');
   // The order names the services of a bring-up.
-  const unnamed = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
-  const starts = [...new Set(unnamed.flatMap((step) => step.plan.starts))];
-  const [manual, ...others] = plannedSteps(cluster).filter(
+  const stepsToDetail = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
+  const starts = [...new Set(stepsToDetail.flatMap((step) => step.plan.starts))];
+  const [manualStep, ...otherManualSteps] = plannedSteps(cluster).filter(
     ({ action, retry, lastResort, isRefused }) => !action && !retry && !lastResort && !isRefused,
   );
-  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  const more = otherManualSteps.length === 0 ? '' : `, and ${otherManualSteps.length} more`;
   return [
     ...(plan.steps.length === 0 ? [] : result),
-    ...plainWhen('for you', manual && `${manual.words} (${manual.why})${more}`, 'degraded'),
+    ...plainWhen('for you', manualStep && `${manualStep.words} (${manualStep.why})${more}`, 'degraded'),
     ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
   ];
 };
 
 export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
   const texts = [...Map.groupBy(leftOut, ({ why }) => why)].map(
-    ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
+    ([why, group]) => `${listNames(group.map(({ target }) => targetName(target)))}: ${why}`,
   );
   return listed('skips', texts, 'degraded');
 };
@@ -103,10 +106,10 @@ const batchText = (plan: RolloutPlan): string => {
 
 /** Says how many steps run at a time, and what the rollout waits for between them. */
 export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
-  const waits = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
+  const waitSentence = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
   return plainWhen(
     'timing',
-    [batchText(plan), detail === 'full' && plan.why && `Order: ${plan.why}.`, waits]
+    [batchText(plan), detail === 'full' && plan.why && `Order: ${plan.why}.`, waitSentence]
       .filter(Boolean)
       .join(' '),
   );

@@ -12,8 +12,8 @@ import { width } from '../text.ts';
 const tasksOf = (topology: Topology, unit: UnitName): string => {
   const { bootTargets, firstBoot } = topology;
   if (unit === firstBoot.ready.unit) return firstBoot.ready.title;
-  const described = stepByName(topology, unit) ?? bootTargets.find((target) => target.unit === unit);
-  return described?.does.join('\n') || (unit.endsWith('.target') ? 'is reached' : 'starts');
+  const spec = stepByName(topology, unit) ?? bootTargets.find((target) => target.unit === unit);
+  return spec?.does.join('\n') || (unit.endsWith('.target') ? 'is reached' : 'starts');
 };
 
 /** Renders nothing if the topology describes no order. */

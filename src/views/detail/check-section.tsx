@@ -1,4 +1,4 @@
-/** Shows the health checks of an instance: their last answers, failures, latencies and certificates. */
+/** Shows the health checks of an instance: their last responses, failures, latencies and certificates. */
 
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -33,16 +33,16 @@ const DAY_MS = 86_400_000;
 /** A field's name, or its JSONPath without the root and the filters: `$.xlog.location` is xlog.location. */
 export const fieldLabel = ({ name }: BodyField): string => name.replace(/^\$\./u, '').split('[?')[0] ?? name;
 
-const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string[] => {
-  const value = valuesOf(answer)?.[spec.name];
+const fieldText = (spec: BodyField, response: Answer | undefined): readonly string[] => {
+  const value = valuesOf(response)?.[spec.name];
   const name = fieldLabel(spec);
   if (spec.role === 'replication-id') return [];
-  if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${name} ${value}`] : [];
-  const wanted = spec.equals ?? spec.oneOf?.join(' or ');
-  if (value === undefined) return wanted === undefined ? [] : [`${name} – (expected ${wanted})`];
-  const isRight =
-    wanted === undefined || String(value) === spec.equals || spec.oneOf?.includes(String(value));
-  return [`${name} ${String(value)}${isRight ? '' : ` (expected ${wanted})`}`];
+  if (spec.role === 'fault') return hasFault(spec, valuesOf(response) ?? {}) ? [`${name} ${value}`] : [];
+  const expected = spec.equals ?? spec.oneOf?.join(' or ');
+  if (value === undefined) return expected === undefined ? [] : [`${name} – (expected ${expected})`];
+  const isExpected =
+    expected === undefined || String(value) === spec.equals || spec.oneOf?.includes(String(value));
+  return [`${name} ${String(value)}${isExpected ? '' : ` (expected ${expected})`}`];
 };
 
 const phaseItems = ({ dnsMs, connectMs, tlsMs, firstByteMs, bodyMs }: Phases): readonly string[] => {
@@ -58,12 +58,13 @@ const certificateTone = (notAfterMs: number, nowMs: number, warnMs: number): Ton
 };
 
 /** "expires in 89 d (2027-02-20)", "EXPIRED 3 d ago (…)". */
-const certificateEnd = (notAfterMs: number, nowMs: number): string => {
+const expiryText = (notAfterMs: number, nowMs: number): string => {
   const date = formatDate(notAfterMs);
-  const left = notAfterMs - nowMs;
-  return left <= 0
-    ? `EXPIRED ${formatAge(-left)} ago (${date})`
-    : `expires in ${left < 2 * DAY_MS ? formatAge(left) : `${Math.floor(left / DAY_MS)} d`} (${date})`;
+  const remainingMs = notAfterMs - nowMs;
+  if (remainingMs <= 0) return `EXPIRED ${formatAge(-remainingMs)} ago (${date})`;
+  const timeLeft =
+    remainingMs < 2 * DAY_MS ? formatAge(remainingMs) : `${Math.floor(remainingMs / DAY_MS)} d`;
+  return `expires in ${timeLeft} (${date})`;
 };
 
 /** The error of a failed poll, with as much of the body as fits on two lines. */
@@ -93,7 +94,7 @@ const CertificateFields = ({ certificate }: { readonly certificate: Certificate 
   return (
     <>
       <Field label="certificate" tone={certificateTone(notAfterMs, nowMs, state.options.certificateWarnMs)}>
-        {certificateEnd(notAfterMs, nowMs)}
+        {expiryText(notAfterMs, nowMs)}
       </Field>
       <Field label="">{`${subject}, issued by ${issuer}`}</Field>
       <ItemsField label="" items={names} />
@@ -111,20 +112,20 @@ const Failures = ({ facts: { firstFailure, lastFailure, lastOk, failuresInRow } 
   if (firstFailure === undefined || lastFailure === undefined) return null;
   const clock = ({ atMs }: ProbeResult): string => formatClock(atMs, state.timeZone);
   const ago = ({ atMs }: ProbeResult): string => `${formatAge(shown(state).nowMs - atMs)} ago`;
-  const first = failureText(firstFailure, columns);
-  const last = failureText(lastFailure, columns);
+  const firstError = failureText(firstFailure, columns);
+  const lastError = failureText(lastFailure, columns);
   const duration = formatAge(lastFailure.atMs - firstFailure.atMs);
   return failuresInRow > 0 ? (
     <>
       <Field label="fails since">{`${clock(firstFailure)}, ${ago(firstFailure)}`}</Field>
-      <Field label="first error">{first !== last && first}</Field>
+      <Field label="first error">{firstError !== lastError && firstError}</Field>
       <Field label="last good">{lastOk && `${clock(lastOk)}, ${ago(lastOk)}`}</Field>
     </>
   ) : (
     <>
       <Field label="failed">{`${clock(firstFailure)} to ${clock(lastFailure)}, for ${duration}, ${ago(lastFailure)}`}</Field>
-      <Field label="first error">{first}</Field>
-      <Field label="last error">{last !== first && last}</Field>
+      <Field label="first error">{firstError}</Field>
+      <Field label="last error">{lastError !== firstError && lastError}</Field>
     </>
   );
 };
@@ -158,16 +159,13 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
     answer === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, answer)))];
   const detail = last.ok ? '' : last.failure.detail;
   // A preview has no space to show the same values twice.
-  const answerText =
-    !(isPreview && fields.length > 0) &&
-    serversOf(answer).length === 0 &&
-    answer &&
-    kindOf(spec).answerText(answer);
+  const isListedElsewhere = (isPreview && fields.length > 0) || serversOf(answer).length > 0;
+  const responseText = !isListedElsewhere && answer && kindOf(spec).answerText(answer);
   const timing = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
   return (
     <>
       <Field label="last check">{last.ok ? timing : `${timing}: ${detail}`}</Field>
-      <Field label="answer">{answerText !== detail && answerText}</Field>
+      <Field label="answer">{responseText !== detail && responseText}</Field>
       <ItemsField label="fields" items={fields} />
       <Failures facts={facts} />
       <Latency facts={facts} />

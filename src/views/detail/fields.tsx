@@ -12,9 +12,9 @@ import { Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
 /** The columns that a field's label and the page's margins take. */
-const AROUND_VALUE = 15;
+const LABEL_AND_MARGIN_COLUMNS = 15;
 
-export const useValueColumns = (): number => useViewport().columns - AROUND_VALUE;
+export const useValueColumns = (): number => useViewport().columns - LABEL_AND_MARGIN_COLUMNS;
 
 export const Title = ({ name, children }: PropsWithChildren<{ readonly name: string }>) => (
   <Box gap={2}>
@@ -77,7 +77,7 @@ export const Note = ({ tone, children }: { readonly tone?: Tone; readonly childr
     </Paragraph>
   ) : null;
 
-const packed = (items: readonly string[], columns: number): string => {
+const wrapItems = (items: readonly string[], columns: number): string => {
   const lines: string[] = [];
   for (const item of items) {
     const joined = `${lines.at(-1)} · ${item}`;
@@ -92,6 +92,6 @@ type ItemsProps = { readonly label: string; readonly items: readonly string[]; r
 /** `label  one · two · three`, wrapped between items where possible. Nothing without items. */
 export const ItemsField = ({ label, items, tone }: ItemsProps) => (
   <Field label={label} tone={tone}>
-    {packed(items, useValueColumns())}
+    {wrapItems(items, useValueColumns())}
   </Field>
 );

@@ -19,8 +19,8 @@ type FailureProps = {
 const FailureSection = ({ title, rows = [], mitigations = [] }: FailureProps) =>
   rows.length + mitigations.length > 0 && (
     <Section title={title}>
-      {[...rows.entries()].map(([place, { severity, text, guess, isDerived }]) => (
-        <Field key={place} label={guess ? 'may mean' : capabilityWord(severity)}>
+      {[...rows.entries()].map(([index, { severity, text, guess, isDerived }]) => (
+        <Field key={index} label={guess ? 'may mean' : capabilityWord(severity)}>
           {isDerived ? `${text} (derived from the request flow)` : text}
         </Field>
       ))}

@@ -17,14 +17,14 @@ import { Field, Section } from '../parts/page.tsx';
 import { wrapTo } from '../text.ts';
 import { Note } from './fields.tsx';
 
-const LINES_SHOWN = 8;
+const VISIBLE_LINES = 8;
 /** The gap after the time, and the margins of the page. */
-const AROUND_TEXT = 5;
+const MARGIN_COLUMNS = 5;
 /** The maximum number of rows for a warning or an error. Other lines get one row. */
-const BAD_ROWS = 3;
+const WARNING_MAX_ROWS = 3;
 
 const fittedText = (line: LogLine, columns: number): string =>
-  wrapTo(readableText(line), columns, line.priority <= WARNING ? BAD_ROWS : 1).join('\n');
+  wrapTo(readableText(line), columns, line.priority <= WARNING ? WARNING_MAX_ROWS : 1).join('\n');
 
 type Props = { readonly title: string; readonly node: NodeName; readonly log: readonly LogLine[] };
 
@@ -34,18 +34,18 @@ export const LogSection = ({ title, node, log }: Props) => {
   const { columns } = useViewport();
   if (log.length === 0 && !isLinkUp(shown(state), node)) return null;
   const journal = journalOf(state, node);
-  const [clock] = clockNotes(node, logSkewMs(state, node));
+  const [clockNote] = clockNotes(node, logSkewMs(state, node));
   // Lines may be identical, so their index is the React key.
-  const lines = [...log.slice(-LINES_SHOWN).entries()];
+  const lines = [...log.slice(-VISIBLE_LINES).entries()];
   return (
     <Section title={title}>
       {lines.length === 0 && <MissingLog node={node} />}
-      {lines.length > 0 && clock && <LogRemark {...clock} />}
-      {lines.map(([place, line]) => {
+      {lines.length > 0 && clockNote && <LogRemark {...clockNote} />}
+      {lines.map(([index, line]) => {
         const time = logTime(state, line);
         return (
-          <Field key={place} label={time} labelWidth={time.length + 2} tone={logTone(line)}>
-            {fittedText(line, columns - AROUND_TEXT - time.length) || ' '}
+          <Field key={index} label={time} labelWidth={time.length + 2} tone={logTone(line)}>
+            {fittedText(line, columns - MARGIN_COLUMNS - time.length) || ' '}
           </Field>
         );
       })}
@@ -67,13 +67,13 @@ export const InstanceLogs = ({ instance }: { readonly instance: InstanceState })
   const { node, service, unit } = instance;
   if (unit === undefined) return null;
   const units = shown(state).facts.units.get(node)?.units ?? [];
-  const failing = state.topology.firstBoot.steps.filter(
+  const failingSteps = state.topology.firstBoot.steps.filter(
     (step) => step.service === service && units.some((other) => other.unit === step.unit && isFailing(other)),
   );
   return (
     <>
       <LogSection title="Log" node={node} log={instanceLog(state, instance)} />
-      {failing.map((step) => (
+      {failingSteps.map((step) => (
         <LogSection
           key={step.unit}
           title={`Log of ${step.name}`}

@@ -22,15 +22,15 @@ const JOBS_NAMED = 4;
 /** "2 running: start flaredb, start fiberlb; 9 waiting" */
 const jobSummary = (jobs: readonly QueuedJob[]): string => {
   const running = jobs.filter((job) => job.state === 'running');
-  const waiting = jobs.length - running.length;
+  const waitingCount = jobs.length - running.length;
   const more = running.length > JOBS_NAMED ? ` and ${running.length - JOBS_NAMED} more` : '';
   const names = running.slice(0, JOBS_NAMED).map(({ type, unit }) => `${type} ${unitLabel(unit)}`);
-  const runs = running.length === 0 ? '' : `${running.length} running: ${names.join(', ')}${more}`;
-  const waits = waiting === 0 ? '' : `${waiting} waiting`;
-  return [runs, waits].filter((part) => part !== '').join('; ');
+  const runningText = running.length === 0 ? '' : `${running.length} running: ${names.join(', ')}${more}`;
+  const waitingText = waitingCount === 0 ? '' : `${waitingCount} waiting`;
+  return [runningText, waitingText].filter((part) => part !== '').join('; ');
 };
 
-const Trouble = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', string>) => (
+const ProblemFields = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', string>) => (
   <>
     <Field label={label} tone="degraded">
       {words}
@@ -44,7 +44,7 @@ export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState 
   const state = useAppState();
   const { facts } = shown(state);
   const blindSpots = blindSpotsOn({ ...state, facts }, name).map((spot) => (
-    <Trouble key={`${spot.words} ${spot.remedy}`} label="blind spot" {...spot} />
+    <ProblemFields key={`${spot.words} ${spot.remedy}`} label="blind spot" {...spot} />
   ));
   if (link.state === 'none')
     return (
@@ -62,7 +62,7 @@ export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState 
         <>
           <Field label="jobs">{jobSummary(facts.units.get(name)?.jobs ?? [])}</Field>
           {feeds?.bus?.state === 'failed' && (
-            <Trouble
+            <ProblemFields
               label="signals"
               words={`${feeds.bus.detail}; polled every ${seconds} s`}
               remedy={feeds.bus.remedy}
@@ -85,7 +85,7 @@ const KIB_PER_GIB = 1024 ** 2;
 /** Below this share of time, waiting is normal. */
 const PRESSURE_PERCENT = 10;
 const DISKS_MAX = 6;
-const SET_CLOCK = 'Run timedatectl status there, to see why its clock is not synchronised.';
+const CLOCK_REMEDY = 'Run timedatectl status there, to see why its clock is not synchronised.';
 
 /** "5.7 of 7.7 GiB free" */
 const freeText = (free: number, total: number): string =>
@@ -108,7 +108,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
   if (host === undefined) return null;
   const { memoryKib, swapKib, load, clockMs = 0, failedUnits = [] } = host;
   const softReboots = facts.units.get(node)?.softReboots ?? 0;
-  const watched = new Set(facts.units.get(node)?.units.map(({ unit }) => unit));
+  const watchedUnits = new Set(facts.units.get(node)?.units.map(({ unit }) => unit));
   const ageMs = nowMs - host.atMs;
   const faults = cluster.nodes.get(node)?.hostFaults ?? [];
   const isUnderPressure = Object.values(host.pressure ?? {}).some((percent) => percent >= PRESSURE_PERCENT);
@@ -119,7 +119,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
         {faults.map((fault) => hostFaultText(fault)).join('\n')}
       </Field>
       <Field label="repair" tone="strong">
-        {faults.some(({ kind }) => kind === 'clock') && SET_CLOCK}
+        {faults.some(({ kind }) => kind === 'clock') && CLOCK_REMEDY}
       </Field>
       <Field label="repair" tone="strong">
         {faults.some(({ kind }) => kind === 'hanging') && HANG_REMEDY}
@@ -141,7 +141,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
       </Field>
       <ItemsField
         label="also failed"
-        items={failedUnits.filter((unit) => !watched.has(unit))}
+        items={failedUnits.filter((unit) => !watchedUnits.has(unit))}
         tone="degraded"
       />
     </Section>
@@ -150,11 +150,12 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
 
 const DEVICES_LISTED = 3;
 
-const throughputText = (devices: readonly Throughput[], [input, output]: readonly string[]): string =>
+const throughputText = (devices: readonly Throughput[], [inputVerb, outputVerb]: readonly string[]): string =>
   devices
     .slice(0, DEVICES_LISTED)
     .map(
-      (one) => `${one.device} ${input} ${formatSize(one.input)}/s and ${output} ${formatSize(one.output)}/s`,
+      (rate) =>
+        `${rate.device} ${inputVerb} ${formatSize(rate.input)}/s and ${outputVerb} ${formatSize(rate.output)}/s`,
     )
     .join('\n');
 

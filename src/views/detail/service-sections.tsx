@@ -47,12 +47,12 @@ export const DependsSection = ({ service }: Props) => {
   const needs = dependenciesOf(topology, service.name).map(rowOf);
   const neededBy = dependentsOf(topology, service.name).map(rowOf);
   // The order of the start is static information, for which a preview has no space.
-  const after = useIsPreview() ? [] : predecessorsOf(topology, service.unit);
-  if (needs.length + neededBy.length + after.length === 0) return null;
+  const predecessors = useIsPreview() ? [] : predecessorsOf(topology, service.unit);
+  if (needs.length + neededBy.length + predecessors.length === 0) return null;
   return (
     <Section title="Dependencies">
       <Dependencies label="depends on" rows={needs} />
-      <ItemsField label="comes after" items={[...new Set(after)].map(unitLabel)} />
+      <ItemsField label="comes after" items={[...new Set(predecessors)].map(unitLabel)} />
       <Dependencies label="dependants" rows={neededBy} />
     </Section>
   );
@@ -73,7 +73,7 @@ const faultText = (fault: QuorumFault): string => {
   }
 };
 
-const STANDINGS = {
+const QUORUM_STATUS_TEXTS = {
   held: 'the quorum holds',
   lost: 'the quorum is lost',
   forming: 'the quorum is forming',
@@ -90,7 +90,7 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
   return (
     <Section title="Quorum">
       <Field label="votes" tone={isSplit || standing === 'lost' ? 'down' : 'plain'}>
-        {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${STANDINGS[standing]}`}`}
+        {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${QUORUM_STATUS_TEXTS[standing]}`}`}
       </Field>
       <Field label="leader">{isSplit ? sentenceList(leaders) : leader}</Field>
       <Field label="no vote">{voteless?.join(', ')}</Field>
@@ -106,7 +106,7 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
   );
 };
 
-const FOUND_ON_NODES = 'found on the nodes, partly guessed; for a file to edit, run: plasmatop discover';
+const DISCOVERED_NOTE = 'found on the nodes, partly guessed; for a file to edit, run: plasmatop discover';
 
 /** The purpose of the service, and its fixed properties from the topology. */
 export const AboutSection = ({ service }: Props) => {
@@ -116,7 +116,7 @@ export const AboutSection = ({ service }: Props) => {
   return (
     <Section title={`About ${service.title}`}>
       <Note>{service.purpose}</Note>
-      <Field label="source">{isFound && withClusterFlags(FOUND_ON_NODES, clusterFlags)}</Field>
+      <Field label="source">{isFound && withClusterFlags(DISCOVERED_NOTE, clusterFlags)}</Field>
       <Field label="health">
         {service.checks.every(({ kind }) => kind === 'tcp') &&
           `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
@@ -149,7 +149,7 @@ export const AboutSection = ({ service }: Props) => {
 };
 
 /** If there are more instances than this, healthy ones are only counted. */
-const ALL_SHOWN = 12;
+const LISTED_INSTANCES_MAX = 12;
 
 type InstanceListProps = {
   readonly instances: readonly InstanceState[];
@@ -160,9 +160,9 @@ type InstanceListProps = {
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const isPreview = useIsPreview();
   const state = useAppState();
-  const notable =
-    instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
-  const rows = notable.slice(0, ALL_SHOWN).map((instance): VerdictRow => {
+  const notableInstances =
+    instances.length > LISTED_INSTANCES_MAX ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
+  const rows = notableInstances.slice(0, LISTED_INSTANCES_MAX).map((instance): VerdictRow => {
     const { verdict, latencyMs } = instance;
     const latency = latencyMs === undefined ? '' : `answers in ${formatLatency(latencyMs)}`;
     const text = instanceText(state, instance);
@@ -174,18 +174,23 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
       reason: text,
     };
   });
-  const [unlisted, healthy] = [notable.length - rows.length, instances.length - notable.length];
+  const [unlistedCount, healthyCount] = [
+    notableInstances.length - rows.length,
+    instances.length - notableInstances.length,
+  ];
   return (
     <>
       <VerdictTable rows={rows} />
-      {unlisted > 0 && <Note tone="faint">{`${unlisted} more like these`}</Note>}
-      {healthy > 0 && <VerdictTable rows={[{ verdict: 'ok', name: `${healthy} ok`, reason: '' }]} />}
+      {unlistedCount > 0 && <Note tone="faint">{`${unlistedCount} more like these`}</Note>}
+      {healthyCount > 0 && (
+        <VerdictTable rows={[{ verdict: 'ok', name: `${healthyCount} ok`, reason: '' }]} />
+      )}
     </>
   );
 };
 
 /** "flaredb, iam and 3 first-boot steps would stop too."; nearest first. */
-const alongText = ({ stops, leftDown }: Cascade): string => {
+const propagatedStopsText = ({ stops, leftDown }: Cascade): string => {
   const stopped = stops.filter(({ unit }) => leftDown.includes(unit));
   const services = stopped.filter(({ kind }) => kind === 'service').map(({ name }) => name);
   const steps = stopped.length - services.length;
@@ -203,7 +208,7 @@ export const StopSection = ({ instance: { service, node } }: { readonly instance
   if (spec === undefined || !cascade?.stops.some(({ unit }) => hasUnit(spec, unit))) return null;
   return (
     <Section title="If this instance is stopped">
-      <Note>{`${alongText(cascade)} ${sentence}`}</Note>
+      <Note>{`${propagatedStopsText(cascade)} ${sentence}`}</Note>
     </Section>
   );
 };

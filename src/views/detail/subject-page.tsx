@@ -47,12 +47,12 @@ type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string => {
   const { nowMs, facts } = shown(state);
   const clock = formatClock(sinceMs, state.timeZone);
-  const isFirst = verdict !== 'unknown' && sinceMs - facts.startedAtMs < state.options.firstPollMs;
-  return isFirst ? `${clock} or earlier` : `${clock}, for ${formatAge(nowMs - sinceMs)}`;
+  const isFromFirstPoll = verdict !== 'unknown' && sinceMs - facts.startedAtMs < state.options.firstPollMs;
+  return isFromFirstPoll ? `${clock} or earlier` : `${clock}, for ${formatAge(nowMs - sinceMs)}`;
 };
 
 /** A page that begins with the verdict, its reason and its age. */
-const JudgedPage = ({
+const VerdictPage = ({
   name,
   subject,
   children,
@@ -76,7 +76,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
   const service = useSelector(({ topology }) => serviceByName(topology, instance.service));
   const { node, blockedBy } = instance;
   return (
-    <JudgedPage name={`${instance.service} on ${node}`} subject={instance}>
+    <VerdictPage name={`${instance.service} on ${node}`} subject={instance}>
       <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
       <Field label="role">{useSelector(({ topology }) => roleText(topology, instance))}</Field>
       <WhySection instance={instance} />
@@ -94,7 +94,7 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
           </Background>
         </>
       )}
-    </JudgedPage>
+    </VerdictPage>
   );
 };
 
@@ -104,7 +104,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
   const spec = serviceByName(topology, service.name);
   const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
   return (
-    <JudgedPage name={spec?.title ?? service.name} subject={service}>
+    <VerdictPage name={spec?.title ?? service.name} subject={service}>
       <Background>
         <Field label="name">{spec?.longName}</Field>
         <Field label="level">
@@ -129,7 +129,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
           </Background>
         </>
       )}
-    </JudgedPage>
+    </VerdictPage>
   );
 };
 
@@ -170,7 +170,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
   const snapshot = facts.units.get(name);
   const rebootReason = rebootReasonOf(state, name);
   return (
-    <JudgedPage name={`Node ${name}`} subject={node}>
+    <VerdictPage name={`Node ${name}`} subject={node}>
       <Field label="reboot" tone="degraded">
         {rebootReason && `needed, because ${rebootReason}`}
       </Field>
@@ -200,7 +200,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
       <Background>
         <BootOrderSection node={name} />
       </Background>
-    </JudgedPage>
+    </VerdictPage>
   );
 };
 

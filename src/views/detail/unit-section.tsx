@@ -67,7 +67,7 @@ const stepFaultItems = (step: StepState, unit: UnitFacts): readonly string[] => 
   }
 };
 
-const DROPPED =
+const DROPPED_START_ADVICE =
   "journalctl -b | grep 'ordering cycle' shows whether systemd dropped its start; a manual start brings it up";
 
 /** How to bring up a unit that systemd cannot start or has not started. */
@@ -78,7 +78,7 @@ const adviceFor = (unit: UnitFacts): string => {
   if (trigger !== undefined && isIdle(unit))
     return systemctlText('start', isUserUnit(unit.unit) ? userUnit(trigger.unit) : trigger.unit);
   if (skippedBy(unit) !== undefined) return skipAdvice(unit.unit);
-  return wasDropped(unit) ? DROPPED : '';
+  return wasDropped(unit) ? DROPPED_START_ADVICE : '';
 };
 
 /** The command that repairs a step; empty if something else must be repaired first, or if systemd retries by itself. */
@@ -91,7 +91,11 @@ const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): string =
     : '';
 };
 
-const ago = (atMs: number | undefined, { monotonicMs, atMs: seenMs }: NodeUnits, nowMs: number): string =>
+const distanceFromNow = (
+  atMs: number | undefined,
+  { monotonicMs, atMs: seenMs }: NodeUnits,
+  nowMs: number,
+): string =>
   atMs === undefined || monotonicMs === undefined
     ? ''
     : formatAge(Math.abs(monotonicMs + nowMs - seenMs - atMs));
@@ -99,7 +103,7 @@ const ago = (atMs: number | undefined, { monotonicMs, atMs: seenMs }: NodeUnits,
 /** "shop-backup.timer", "last 3 h ago", "next Fri 2026-12-25 02:00:00 UTC". */
 const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number): readonly string[] => {
   const { active = '', lastMs, nextMs, nextDate } = trigger;
-  const [last, next] = [ago(lastMs, snapshot, nowMs), ago(nextMs, snapshot, nowMs)];
+  const [last, next] = [distanceFromNow(lastMs, snapshot, nowMs), distanceFromNow(nextMs, snapshot, nowMs)];
   return [
     trigger.unit,
     ...(isArmed(trigger) ? [] : [active]),
@@ -110,12 +114,12 @@ const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number):
 };
 
 /** Running units beyond this number are only counted. */
-const UNITS_SHOWN = 12;
+const LISTED_UNITS_MAX = 12;
 
 /** "stopped and not enabled: worker@2, worker@3". */
 const unusedUnitsText = (names: readonly string[]): string => {
-  const more = names.length > UNITS_SHOWN ? [`and ${names.length - UNITS_SHOWN} more`] : [];
-  return `stopped and not enabled: ${[...names.slice(0, UNITS_SHOWN), ...more].join(', ')}`;
+  const more = names.length > LISTED_UNITS_MAX ? [`and ${names.length - LISTED_UNITS_MAX} more`] : [];
+  return `stopped and not enabled: ${[...names.slice(0, LISTED_UNITS_MAX), ...more].join(', ')}`;
 };
 
 const useNow = (): number => useSelector((state) => shown(state).nowMs);
@@ -145,12 +149,12 @@ type Props = { readonly instance: InstanceState; readonly unit: UnitFacts; reado
 /** The first-boot steps of the instance's service: without its join step, a member stays outside its cluster. */
 const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
   const state = useAppState();
-  const unfinished = useCluster().nodes.get(instance.node)?.steps ?? [];
+  const unfinishedSteps = useCluster().nodes.get(instance.node)?.steps ?? [];
   return state.topology.firstBoot.steps
     .filter(({ service }) => service === instance.service)
     .flatMap((step) => unitIn(snapshot, step.unit) ?? [])
     .map((unit, index) => {
-      const faultyStep = unfinished.find((step) => step.unit === unit.unit);
+      const faultyStep = unfinishedSteps.find((step) => step.unit === unit.unit);
       const active = isMissing(unit) ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
       return (
         <Fragment key={unit.unit}>
@@ -169,8 +173,8 @@ const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
 
 /** The programs or containers that run inside the unit, those with a problem first. */
 const Programs = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
-  const all = useCluster().facts.programs.get(instance.node) ?? [];
-  const items = all
+  const programs = useCluster().facts.programs.get(instance.node) ?? [];
+  const items = programs
     .filter((program) => program.unit === unit.unit)
     .toSorted((a, b) => Number(a.state === 'running') - Number(b.state === 'running'))
     .map(({ name, state }) => `${name} ${state}`);
@@ -213,7 +217,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
   const nowMs = useNow();
   const { memory, restarts, mainPid, triggers = [] } = unit;
   const usage = isUp(unit) ? snapshot.usage?.find((one) => one.unit === unit.unit) : undefined;
-  const uses = [
+  const usageItems = [
     ...(usage?.memory === undefined || memory ? [] : [formatSize(usage.memory)]),
     ...(usage?.cpu === undefined ? [] : [`${formatCpu(usage.cpu)} CPU`]),
   ];
@@ -228,7 +232,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           ...(mainPid ? [`pid ${mainPid}`] : []),
         ]}
       />
-      {uses.length > 0 && <ItemsField label="uses" items={uses} />}
+      {usageItems.length > 0 && <ItemsField label="uses" items={usageItems} />}
       {triggers.map((trigger, index) => (
         <ItemsField
           key={trigger.unit}
@@ -258,31 +262,31 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
   );
 };
 
-type EachUnitProps = { readonly all: readonly UnitFacts[]; readonly snapshot: NodeUnits };
+type UnitListProps = { readonly all: readonly UnitFacts[]; readonly snapshot: NodeUnits };
 
 /** One line for each unit of an instance that has several, those that are down first. */
-const EachUnit = ({ all, snapshot }: EachUnitProps) => {
+const UnitList = ({ all, snapshot }: UnitListProps) => {
   const nowMs = useNow();
   const units = inService(all);
-  const unused = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
-  const down = units.filter(staysDown);
-  const listed = [...down, ...units.filter((unit) => !staysDown(unit))].slice(
+  const unusedNames = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
+  const downUnits = units.filter(staysDown);
+  const listedUnits = [...downUnits, ...units.filter((unit) => !staysDown(unit))].slice(
     0,
-    Math.max(UNITS_SHOWN, down.length),
+    Math.max(LISTED_UNITS_MAX, downUnits.length),
   );
   return (
     <Section title={`${units.length} units`}>
-      {listed.map((unit) => (
+      {listedUnits.map((unit) => (
         <Note key={unit.unit} tone={staysDown(unit) ? 'down' : 'plain'}>
           {[unitLabel(unit.unit), activeText(unit, snapshot, nowMs), staysDown(unit) && exitText(unit)]
             .filter(Boolean)
             .join(' · ')}
         </Note>
       ))}
-      {listed.length < units.length && (
-        <Note tone="faint">{`and ${units.length - listed.length} more that are running`}</Note>
+      {listedUnits.length < units.length && (
+        <Note tone="faint">{`and ${units.length - listedUnits.length} more that are running`}</Note>
       )}
-      {unused.length > 0 && <Note tone="faint">{unusedUnitsText(unused)}</Note>}
+      {unusedNames.length > 0 && <Note tone="faint">{unusedUnitsText(unusedNames)}</Note>}
     </Section>
   );
 };
@@ -304,7 +308,7 @@ export const UnitSection = ({ instance }: { readonly instance: InstanceState }) 
   const units = service === undefined ? [] : unitsOf(service, snapshot);
   return (
     <>
-      {units.length > 1 && <EachUnit all={units} snapshot={snapshot} />}
+      {units.length > 1 && <UnitList all={units} snapshot={snapshot} />}
       <Section title={units.length > 1 ? unitLabel(unit.unit) : 'Unit'}>
         <UnitFields instance={instance} unit={unit} snapshot={snapshot} />
       </Section>

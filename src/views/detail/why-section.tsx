@@ -23,7 +23,7 @@ import { type AppState, shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';
 
-const changedText = (cause: Finding, state: AppState): string => {
+const onsetText = (cause: Finding, state: AppState): string => {
   const { changed } = cause;
   const { timeZone } = state;
   const { facts } = shown(state);
@@ -46,16 +46,16 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
   if (chain.length === 0 && finding === undefined) return null;
   return (
     <Section title="Why">
-      {chain.map((link, index) => (
-        <Box key={evidenceText(link)} paddingLeft={1} gap={1}>
+      {chain.map((step, index) => (
+        <Box key={evidenceText(step)} paddingLeft={1} gap={1}>
           <Cell tone="faint" width={because.length}>
             {index > 0 && because}
           </Cell>
-          <Paragraph tone={link.cause === undefined ? 'plain' : 'down'}>{evidenceText(link)}</Paragraph>
+          <Paragraph tone={step.cause === undefined ? 'plain' : 'down'}>{evidenceText(step)}</Paragraph>
         </Box>
       ))}
       <Field label="affects">{finding && explainsText(finding)}</Field>
-      <Field label="began">{finding && changedText(finding, state)}</Field>
+      <Field label="began">{finding && onsetText(finding, state)}</Field>
       <Field label="evidence">
         {finding && gradeOf(finding) === 'inferred' && 'inferred, not observed directly'}
       </Field>
@@ -72,13 +72,13 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
 /** On the page of a service: the chain through one of its instances, if slow or failing requests pass it. */
 export const ServiceWhySection = ({ service }: { readonly service: ServiceState }) => {
   const { cluster } = shown(useAppState());
-  const onTheWay = new Set(
+  const idsOnRequestPath = new Set(
     [...waitStates(assessmentOf(cluster))].flatMap(([{ id, verdict }, { delay }]) =>
       verdict === 'ok' || delay.source !== 'errors' ? id : [],
     ),
   );
   const instance = membersOf(cluster, service.name).find(
-    (one) => onTheWay.has(one.id) && chainThrough(cluster, one).length > 1,
+    (member) => idsOnRequestPath.has(member.id) && chainThrough(cluster, member).length > 1,
   );
   return instance ? <WhySection instance={instance} /> : null;
 };
@@ -87,9 +87,9 @@ export const AskedSection = ({ instance }: { readonly instance: InstanceState })
   const rows = diagnosticsRows(instance, shown(useAppState()).cluster);
   return rows.length === 0 ? null : (
     <Section title={`Diagnostics from ${instance.node}`}>
-      {rows.map(([label, answer]) => (
+      {rows.map(([label, value]) => (
         <Field key={label} label={label}>
-          {answer}
+          {value}
         </Field>
       ))}
     </Section>

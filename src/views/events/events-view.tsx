@@ -33,16 +33,16 @@ const Change = ({ event }: { readonly event: ClusterEvent }) => {
   if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
   if (isChange(event)) return <Label tone="key">{`${into} ${event.change.word}`}</Label>;
   const { to } = event;
-  // A journal records only the state of units, so its events have no judged verdict.
-  const isJudged = !isFromJournal(event);
-  const from = isJudged && event.from !== to ? event.from : undefined;
+  // A journal records only the state of units, so its events have no evaluated verdict.
+  const hasVerdict = !isFromJournal(event);
+  const from = hasVerdict && event.from !== to ? event.from : undefined;
   return (
     <>
       <Row width={1 + arrow.length}>
         {from && <Glyph verdict={from} />}
         {from && <Cell tone="faint">{arrow}</Cell>}
       </Row>
-      {isJudged ? <Status verdict={to} /> : <Glyph verdict={to} />}
+      {hasVerdict ? <Status verdict={to} /> : <Glyph verdict={to} />}
     </>
   );
 };
@@ -74,7 +74,7 @@ export const EventsView = () => {
   const state = useAppState();
   const columns = useEventColumns();
   const event = selectedEvent(state);
-  const isWatched = selectedRollout(state) !== undefined;
+  const isRolloutSelected = selectedRollout(state) !== undefined;
   const startTime = formatClock(shown(state).facts.startedAtMs, state.timeZone);
   const blindSpot = blindSpotSentence({ ...state, facts: shown(state).facts }, 'changes');
   return (
@@ -87,10 +87,10 @@ export const EventsView = () => {
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>
         <EmptyList>{`No change since the start at ${startTime}.`}</EmptyList>
       </DataTable>
-      {!isWatched && event && isAct(event) && (
+      {!isRolloutSelected && event && isAct(event) && (
         <Paragraph paddingX={1} flexShrink={0}>{`${event.act.what}: ${event.reason}`}</Paragraph>
       )}
-      {isWatched && (
+      {isRolloutSelected && (
         <Stack height="55%">
           <Rule />
           <Region>

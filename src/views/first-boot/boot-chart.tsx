@@ -25,12 +25,9 @@ const TICK_COLUMNS = 6;
 
 /** Fits the entries into `columns` columns. The axis changes only by half ticks, so that bars stay in place. */
 const axisFor = (entries: readonly BootEntry[], columns: number, nowMs?: number): Axis => {
-  const lengthMs = Math.max(
-    1000,
-    ...entries.map(
-      (one) => one.expected?.endMs ?? one.endMs ?? (one.failedAttempts ? nowMs : one.beginMs) ?? 0,
-    ),
-  );
+  const barEndMs = ({ expected, endMs, failedAttempts, beginMs }: BootEntry): number =>
+    expected?.endMs ?? endMs ?? (failedAttempts ? nowMs : beginMs) ?? 0;
+  const lengthMs = Math.max(1000, ...entries.map(barEndMs));
   const tickMs = TICKS_MS.find((tick) => lengthMs / tick <= columns / TICK_COLUMNS) ?? lengthMs;
   const ticks = Math.ceil((2 * lengthMs) / tickMs) / 2;
   return {
@@ -44,20 +41,21 @@ const columnAt = ({ columns, msPerColumn }: Axis, ms: number): number =>
   Math.min(columns, Math.max(0, Math.round(ms / msPerColumn)));
 
 /** In columns: where a bar begins, how much of it has passed, and how much is still expected. */
-type Extent = { readonly from: number; readonly passed: number; readonly rest: number };
+type BarExtent = { readonly from: number; readonly passed: number; readonly rest: number };
 
 /** `nowMs` is the time since the boot began. A bar has at least one column, and none if no time is known. */
 const barOf = (
   { state, beginMs, endMs, expected }: BootEntry,
   nowMs: number | undefined,
   axis: Axis,
-): Extent => {
+): BarExtent => {
   const hasBegun = state !== 'waiting' && beginMs !== undefined;
   const fromMs = hasBegun ? beginMs : expected?.beginMs;
   if (fromMs === undefined) return { from: 0, passed: 0, rest: 0 };
   const from = Math.min(axis.columns - 1, columnAt(axis, fromMs));
   const passed = hasBegun ? Math.max(1, columnAt(axis, endMs ?? nowMs ?? fromMs) - from) : 0;
-  return { from, passed, rest: Math.max(1, passed, columnAt(axis, expected?.endMs ?? 0) - from) - passed };
+  const length = Math.max(1, passed, columnAt(axis, expected?.endMs ?? 0) - from);
+  return { from, passed, rest: length - passed };
 };
 
 /** The columns for the cursor and the mark before a name. */
@@ -81,12 +79,15 @@ const StepBar = ({ entry, nowMs, axis }: StepBarProps) => {
   const { symbols, glyph } = useTheme();
   const { from, passed, rest } = barOf(entry, nowMs, axis);
   const tone = bootTone(entry.state);
-  const failures = new Set(
+  const failureColumns = new Set(
     entry.failedAttempts?.map(({ endMs }) => Math.min(passed - 1, columnAt(axis, endMs) - from)),
   );
   // Between failed attempts, the unit only waits.
-  const fill = (at: number): string => (failures.size > 0 && at < passed - 1 ? symbols.rule : symbols.passed);
-  const bar = Array.from({ length: passed }, (_, at) => (failures.has(at) ? glyph('down') : fill(at)));
+  const fill = (column: number): string =>
+    failureColumns.size > 0 && column < passed - 1 ? symbols.rule : symbols.passed;
+  const bar = Array.from({ length: passed }, (_, column) =>
+    failureColumns.has(column) ? glyph('down') : fill(column),
+  );
   return (
     <>
       {passed + rest > 0 && (
@@ -108,8 +109,8 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const lines = bootLines(useAppState(), boot);
   const { columns, rows } = useViewport();
   const entries = lines.map(({ entry }) => entry);
-  const longest = Math.max(width(boot.node), ...entries.map(({ name }) => width(name)));
-  const nameWidth = Math.min(longest + 1, Math.floor(columns / 3));
+  const longestName = Math.max(width(boot.node), ...entries.map(({ name }) => width(name)));
+  const nameWidth = Math.min(longestName + 1, Math.floor(columns / 3));
   const axis = axisFor(
     entries,
     Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - STATUS_COLUMNS),

@@ -1,4 +1,7 @@
-/** All nodes of a boot at once: a row for each, and a mark for each of its steps. */
+/**
+ * Shows the boot of all nodes as a matrix: a row for each node or group of nodes, and a mark for each service or step.
+ * The boot chain is the sequence of units that must start one after another before a node is ready.
+ */
 
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
@@ -24,34 +27,38 @@ const namesOf = (entries: readonly BootEntry[]): readonly string[] => [
 ];
 
 /**
- * Returns two sets of columns, the wider one first. Both end with a column for all services outside the chain. The first
- * has a column for each link of the chain, where "iam-initial-setup" is headed "setup". In the second, the steps share
- * the column of the service that they prepare.
+ * Returns two alternative sets of columns. `perUnit` has a column for each unit of the chain, where "iam-initial-setup"
+ * is headed "setup". In the narrower `perService`, steps share the column of the service that they prepare. Both end
+ * with a column for all services outside the chain.
  */
-const columnChoices = (state: AppState): readonly [readonly MatrixColumn[], readonly MatrixColumn[]] => {
+const columnChoices = (state: AppState): Record<'perUnit' | 'perService', readonly MatrixColumn[]> => {
   const { steps, chain } = state.topology.firstBoot;
   const entries = bootOf(state)
     .nodes.flatMap((node) => node.entries)
     .filter(({ unit }) => !unit.endsWith('.target'));
-  // A node may lack some links, so the first one does not give the order.
-  const links = namesOf(
+  // A node may lack some units of the chain, so the first node does not give the order.
+  const chainNames = namesOf(
     entries
       .filter(({ inChain }) => inChain)
       .toSorted((a, b) => chain.indexOf(a.unit) - chain.indexOf(b.unit)),
   );
-  const others = namesOf(entries.filter(({ inChain }) => !inChain));
-  const last =
-    others.length === 0 ? [] : [{ heading: links.length === 0 ? 'services' : 'others', names: others }];
+  const otherNames = namesOf(entries.filter(({ inChain }) => !inChain));
+  const trailingColumns =
+    otherNames.length === 0
+      ? []
+      : [{ heading: chainNames.length === 0 ? 'services' : 'others', names: otherNames }];
   const stepOf = (name: string) => steps.find((step) => step.name === name);
   const headingOf = (name: string): string => (stepOf(name) ? name.slice(name.lastIndexOf('-') + 1) : name);
-  const byService = Map.groupBy(links, (name) => stepOf(name)?.service ?? name);
-  return [
-    [...links.map((name) => ({ heading: headingOf(name), names: [name] })), ...last],
-    [...[...byService].map(([owner, names]) => ({ heading: headingOf(owner), names })), ...last],
-  ];
+  const byService = Map.groupBy(chainNames, (name) => stepOf(name)?.service ?? name);
+  const unitColumns = chainNames.map((name) => ({ heading: headingOf(name), names: [name] }));
+  const serviceColumns = [...byService].map(([service, names]) => ({ heading: headingOf(service), names }));
+  return {
+    perUnit: [...unitColumns, ...trailingColumns],
+    perService: [...serviceColumns, ...trailingColumns],
+  };
 };
 
-const WORST: readonly BootState[] = [
+const STATES_WORST_FIRST: readonly BootState[] = [
   'failed',
   'left-behind',
   'late',
@@ -62,9 +69,9 @@ const WORST: readonly BootState[] = [
 ];
 
 /** The worst state of a service or step on the nodes of a row; undefined if none of them has it. */
-const stateIn = ({ nodes }: MatrixRow, name: string): BootState | undefined => {
+const worstStateIn = ({ nodes }: MatrixRow, name: string): BootState | undefined => {
   const states = new Set(nodes.map(({ entries }) => entries.find((entry) => entry.name === name)?.state));
-  return WORST.find((state) => states.has(state));
+  return STATES_WORST_FIRST.find((state) => states.has(state));
 };
 
 /** Longer names are cut, and longer ranges are counted. */
@@ -81,7 +88,7 @@ const STALE_INTERVALS = 3;
 
 const isReady = ({ done, entries }: NodeBoot): boolean => done === entries.length;
 
-const PROBLEM_WORDS: Readonly<Partial<Record<BootState, string>>> = {
+const PROBLEM_LABELS: Readonly<Partial<Record<BootState, string>>> = {
   failed: 'failed',
   'left-behind': 'not started',
   late: 'late',
@@ -89,7 +96,7 @@ const PROBLEM_WORDS: Readonly<Partial<Record<BootState, string>>> = {
 
 const problemText = (boot: NodeBoot): string | undefined => {
   const entry = problemOf(boot);
-  return entry && `${entry.name} ${PROBLEM_WORDS[entry.state] ?? 'unknown'}`;
+  return entry && `${entry.name} ${PROBLEM_LABELS[entry.state] ?? 'unknown'}`;
 };
 
 /** Returns the most important note on a row: "the slowest node", "flashdns failed", "ready at 0:50", "120 ready". */
@@ -100,9 +107,10 @@ const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const problem = problemText(boot);
   if (kind !== 'node') return problem ?? `${nodes.filter(isReady).length} ready`;
   const { intervalMs, lag } = state.options;
-  const calmMs = isReady(boot) ? CALM_INTERVAL_MS : 0;
-  if (snapshotAgeMs > calmMs + STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0))
-    return `data ${formatAge(snapshotAgeMs)} old`;
+  // A node that is ready is polled less often.
+  const slowPollMs = isReady(boot) ? CALM_INTERVAL_MS : 0;
+  const staleAfterMs = slowPollMs + STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0);
+  if (snapshotAgeMs > staleAfterMs) return `data ${formatAge(snapshotAgeMs)} old`;
   if (holderRow(state) === nodeRowId(node)) return 'the slowest node';
   if (problem !== undefined) return problem;
   if (earlier && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
@@ -116,7 +124,7 @@ const SPARE_COLUMNS = 14;
 /** With this many further columns, a typical note is not clipped. */
 const NOTE_COLUMNS = 6;
 /** The matrix keeps this many rows when it competes with the chart for space. */
-const KEPT_ROWS = 5;
+const MIN_ROWS = 5;
 /** The rows for the progress, the headings and one line of the log. */
 const OTHER_ROWS = 5;
 
@@ -125,7 +133,7 @@ const headedWidth = ({ heading, names }: MatrixColumn): number => Math.max(width
 const Marks = ({ row, names }: { readonly row: MatrixRow; readonly names: readonly string[] }) => {
   const { glyph, symbols } = useTheme();
   const marks = names.map((name) => {
-    const state = stateIn(row, name);
+    const state = worstStateIn(row, name);
     if (state === undefined) return ' ';
     const verdict = BOOT_VERDICTS[state];
     return <Span key={name} tone={bootTone(state)} text={verdict ? glyph(verdict) : symbols.dot} />;
@@ -137,6 +145,16 @@ const Marks = ({ row, names }: { readonly row: MatrixRow; readonly names: readon
   );
 };
 
+/** Chooses the most detailed columns that fit into `availableWidth`, and the gap between them. */
+const matrixLayout = (state: AppState, availableWidth: number) => {
+  const widthOf = (choice: readonly MatrixColumn[]): number =>
+    choice.reduce((sum, column) => sum + headedWidth(column) + 1, 0);
+  const { perUnit, perService } = columnChoices(state);
+  const columns = widthOf(perUnit) <= availableWidth ? perUnit : perService;
+  const spareWidth = availableWidth - widthOf(columns);
+  return { columns, hasHeadings: spareWidth >= 0, gap: spareWidth >= columns.length + NOTE_COLUMNS ? 2 : 1 };
+};
+
 /** Where the headings do not fit, the marks stand close together without them. */
 export const BootMatrix = () => {
   const state = useAppState();
@@ -144,15 +162,9 @@ export const BootMatrix = () => {
   const { symbols } = useTheme();
   const rows = matrixRows(state);
   const nameWidth = Math.min(NAME_COLUMNS, Math.max(0, ...rows.map((row) => width(rowName(row))))) + 1;
-  const widthOf = (all: readonly MatrixColumn[]): number =>
-    all.reduce((sum, column) => sum + headedWidth(column) + 1, nameWidth + SPARE_COLUMNS);
-  const [byLink, byService] = columnChoices(state);
-  const columns = widthOf(byLink) <= viewport.columns ? byLink : byService;
-  const neededColumns = widthOf(columns);
-  const hasHeadings = neededColumns <= viewport.columns;
-  const gap = neededColumns + columns.length + NOTE_COLUMNS <= viewport.columns ? 2 : 1;
-  const minRows = Math.min(rows.length, KEPT_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));
-  const headed = columns.map(
+  const { columns, hasHeadings, gap } = matrixLayout(state, viewport.columns - nameWidth - SPARE_COLUMNS);
+  const minRows = Math.min(rows.length, MIN_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));
+  const headedColumns = columns.map(
     (column): Column<MatrixRow> => ({
       // With a single blank between them, the headings would read like one phrase.
       title: gap > 1 ? column.heading : `${symbols.branch.down}${column.heading}`,
@@ -165,7 +177,7 @@ export const BootMatrix = () => {
   const table: Columns<MatrixRow> = [
     { width: 1, tone: 'faint', cell: (row) => (isUnfolded(state, row) ? symbols.unfolded : symbols.folded) },
     { width: nameWidth - 1, tone: 'strong', cell: rowName },
-    ...(hasHeadings ? headed : []),
+    ...(hasHeadings ? headedColumns : []),
     !hasHeadings && { width: names.length, gap: 0, cell: (row) => <Marks row={row} names={names} /> },
     { tone: 'faint', cell: (row) => ` ${rowNote(state, row)}` },
   ];

@@ -1,4 +1,4 @@
-/** The first boot: how far the cluster is, all nodes at once, and the steps of the node that holds things up. */
+/** The first-boot view: the cluster's progress, a matrix of all nodes, and the chart and log of one node. */
 
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -27,8 +27,8 @@ import { Quorums } from '../quorums.tsx';
 import { BootChart } from './boot-chart.tsx';
 import { BootMatrix } from './boot-matrix.tsx';
 
-/** The two lines at the top of the view. `second` is empty if there is nothing to add. */
-type BootSummary = { readonly verdict: Verdict; readonly sentence: string; readonly second: string };
+/** The two lines at the top of the view. `detail` is empty if there is nothing to add. */
+type BootSummary = { readonly verdict: Verdict; readonly sentence: string; readonly detail: string };
 
 /** True if the entry that delays the boot has failed or was left behind, so that waiting will not help. */
 const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
@@ -51,52 +51,52 @@ const waitingText = ({ nodes, heldBy }: BootProgress): string => {
 const bootingSummary = (progress: BootProgress): BootSummary => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
-  const second = heldBy === undefined ? '' : `Waiting for ${heldBy.words}`;
-  const left = etaMs === undefined ? '' : ` About ${formatElapsed(etaMs)} left.`;
+  const detail = heldBy === undefined ? '' : `Waiting for ${heldBy.words}`;
+  const timeLeft = etaMs === undefined ? '' : ` About ${formatElapsed(etaMs)} left.`;
   return isStuck(progress)
     ? {
         verdict: 'down',
         sentence: `${count} ${failedName(progress)} has failed.`,
-        second: waitingText(progress),
+        detail: waitingText(progress),
       }
-    : { verdict: 'starting', sentence: `${count}${left}`, second };
+    : { verdict: 'starting', sentence: `${count}${timeLeft}`, detail };
 };
 
 const unfinishedSummary = (progress: BootProgress): BootSummary => {
   const { done, total, heldBy, nodes } = progress;
-  const unseen = nodes.filter((node) => !node.seen);
+  const nodesWithoutData = nodes.filter((node) => !node.seen);
   if (nodes.every((node) => !node.seen || node.at === undefined)) {
-    const names = unseen.map((node) => node.node);
-    const sentence = `${nodes.length - unseen.length} of ${nodes.length} nodes are ready.`;
-    const few = names.length > 3 ? plural(names.length, 'node') : names.join(', ');
-    return { verdict: 'unknown', sentence, second: `No data over ssh from ${few}.` };
+    const names = nodesWithoutData.map((node) => node.node);
+    const sentence = `${nodes.length - nodesWithoutData.length} of ${nodes.length} nodes are ready.`;
+    const nodesText = names.length > 3 ? plural(names.length, 'node') : names.join(', ');
+    return { verdict: 'unknown', sentence, detail: `No data over ssh from ${nodesText}.` };
   }
   const verdict = isStuck(progress) ? 'down' : 'starting';
   // Steps that start were done before: a restart stopped them, or they stopped along with a restarted unit.
   const count = `${total - done} of ${total} steps are ${verdict === 'down' ? 'not done' : 'starting again'}.`;
   const sentence = `The boot has ended${verdict === 'down' ? ', but' : ';'} ${count}`;
-  return { verdict, sentence, second: heldBy?.words ?? '' };
+  return { verdict, sentence, detail: heldBy?.words ?? '' };
 };
 
 /** "3 d ago", for a boot that ended before the console started to watch. */
-const whenText = ({ past, nodes }: BootProgress, nowMs: number): string => {
-  const ready = nodes.flatMap((node) => node.readyAtMs ?? []);
-  return past && ready.length > 0 ? `, ${formatAge(nowMs - Math.max(...ready))} ago` : '';
+const bootAgeText = ({ past, nodes }: BootProgress, nowMs: number): string => {
+  const readyTimes = nodes.flatMap((node) => node.readyAtMs ?? []);
+  return past && readyTimes.length > 0 ? `, ${formatAge(nowMs - Math.max(...readyTimes))} ago` : '';
 };
 
 const delayText = ({ slowest }: BootProgress): string => {
   if (slowest === undefined) return '';
   const { name, node, tookMs, expectedMs, attempts } = slowest;
-  const how = attempts > 1 ? `for ${attempts} attempts` : `instead of ${formatTook(expectedMs)}`;
-  return `Delayed by ${name} on ${node}, which took ${formatTook(tookMs)} ${how}.`;
+  const comparison = attempts > 1 ? `for ${attempts} attempts` : `instead of ${formatTook(expectedMs)}`;
+  return `Delayed by ${name} on ${node}, which took ${formatTook(tookMs)} ${comparison}.`;
 };
 
 const readySummary = (progress: BootProgress, nowMs: number): BootSummary => {
   const { nodes, tookMs } = progress;
-  const last = nodes.find((node) => node.last)?.node;
-  const took = `Ready${tookMs === undefined ? '' : ` after ${formatTook(tookMs)}`}${whenText(progress, nowMs)}`;
-  const sentence = last === undefined ? `${took}.` : `${took}; ${last} was the last node.`;
-  return { verdict: 'ok', sentence, second: delayText(progress) };
+  const lastNode = nodes.find((node) => node.last)?.node;
+  const readyText = `Ready${tookMs === undefined ? '' : ` after ${formatTook(tookMs)}`}${bootAgeText(progress, nowMs)}`;
+  const sentence = lastNode === undefined ? `${readyText}.` : `${readyText}; ${lastNode} was the last node.`;
+  return { verdict: 'ok', sentence, detail: delayText(progress) };
 };
 
 const bootSummary = (state: AppState): BootSummary => {
@@ -106,7 +106,7 @@ const bootSummary = (state: AppState): BootSummary => {
       return {
         verdict: 'unknown',
         sentence: 'No data from systemd on any node yet.',
-        second: 'This view shows what systemd reports over ssh.',
+        detail: 'This view shows what systemd reports over ssh.',
       };
     case 'booting':
       return bootingSummary(progress);
@@ -120,14 +120,14 @@ const bootSummary = (state: AppState): BootSummary => {
 const Overview = () => {
   const state = useAppState();
   const { phase, done, total } = bootOf(state);
-  const { verdict, sentence, second } = bootSummary(state);
+  const { verdict, sentence, detail } = bootSummary(state);
   return (
     <>
       <Progress verdict={verdict} share={phase === 'booting' ? done / total : undefined}>
         {sentence}
       </Progress>
       <Row paddingLeft={3}>
-        <Label>{second}</Label>
+        <Label>{detail}</Label>
       </Row>
       {phase !== 'unseen' && <Quorums paddingLeft={3} />}
     </>
@@ -140,11 +140,12 @@ const lastMessages = (
   lines: readonly LogLine[],
   rows: number,
 ): readonly LogLine[] => {
-  const last = recordsOf(lines).slice(-rows);
-  const deciding = recordToShow(unit, lines);
-  const isShown =
-    deciding === undefined || last.some(({ atMs, text }) => atMs === deciding.atMs && text === deciding.text);
-  return (isShown ? last : [deciding, ...last.slice(1)]).map((record) =>
+  const lastRecords = recordsOf(lines).slice(-rows);
+  const decidingRecord = recordToShow(unit, lines);
+  const isIncluded =
+    decidingRecord === undefined ||
+    lastRecords.some(({ atMs, text }) => atMs === decidingRecord.atMs && text === decidingRecord.text);
+  return (isIncluded ? lastRecords : [decidingRecord, ...lastRecords.slice(1)]).map((record) =>
     record.from === 'unit'
       ? { ...record, text: messageOf(record.text), priority: severityOf(record) }
       : record,

@@ -1,4 +1,7 @@
-/** The home view if only Prometheus knows the nodes: each service with a mark for each group, and the unhealthy nodes. */
+/**
+ * The home view of a fleet, whose nodes are known only from Prometheus. It lists each service with a mark for each
+ * group of nodes, and then the unhealthy nodes.
+ */
 
 import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/model.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
@@ -22,7 +25,7 @@ const STATE_COLUMNS = 24;
 const NODE_MAX = 24;
 const GROUP_MAX = 12;
 /** This many rows are reserved for the nodes, however many services there are. */
-const NODE_ROWS_LEAST = 5;
+const NODE_MIN_ROWS = 5;
 
 const tallyVerdict = ({ total, down, starting, unknown }: Tally): Verdict => {
   if (down > 0) return down + unknown >= total ? 'down' : 'degraded';
@@ -32,15 +35,15 @@ const tallyVerdict = ({ total, down, starting, unknown }: Tally): Verdict => {
 
 /** "9960 of 10000 work" */
 const stateText = ({ total, down, starting, unknown }: FleetService): string => {
-  const works = total - down - starting - unknown;
-  return works === total ? `all ${total} work` : `${works} of ${total} work`;
+  const workingCount = total - down - starting - unknown;
+  return workingCount === total ? `all ${total} work` : `${workingCount} of ${total} work`;
 };
 
 /** Groups that share a mark. */
 type Bundle = readonly string[];
 
 /** One bundle for each group or, if there are more groups than columns, for several. */
-const bundled = (groups: readonly string[], columns: number): readonly Bundle[] => {
+const bundleGroups = (groups: readonly string[], columns: number): readonly Bundle[] => {
   if (groups.length < 2 || columns <= 0) return [];
   const groupsPerMark = Math.ceil(groups.length / columns);
   return [...Map.groupBy(groups, (_, index) => Math.floor(index / groupsPerMark)).values()];
@@ -66,14 +69,14 @@ const GroupMarks = ({ service, bundles }: MarksProps) => {
 /** All services if they fit, otherwise those that do not work everywhere. */
 const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>) => {
   const { columns, rows } = useViewport();
-  const space = Math.max(0, rows - NODE_ROWS_LEAST - 2);
-  const listed =
+  const space = Math.max(0, rows - NODE_MIN_ROWS - 2);
+  const visibleServices =
     services.length <= space ? services : services.filter(({ verdict }) => verdict !== 'ok').slice(0, space);
   const nameColumns = Math.min(
     NAME_MAX,
-    Math.max('SERVICE'.length, ...listed.map(({ name }) => width(name))),
+    Math.max('SERVICE'.length, ...visibleServices.map(({ name }) => width(name))),
   );
-  const bundles = bundled(groups, columns - nameColumns - STATE_COLUMNS - 5);
+  const bundles = bundleGroups(groups, columns - nameColumns - STATE_COLUMNS - 5);
   const groupsPerMark = bundles[0]?.length ?? 0;
   const table: Columns<FleetService> = [
     { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
@@ -91,10 +94,10 @@ const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>)
   ];
   return (
     <Stack paddingLeft={1} marginBottom={1}>
-      <StaticTable columns={table} items={listed} indent={0} />
-      {listed.length < services.length && (
+      <StaticTable columns={table} items={visibleServices} indent={0} />
+      {visibleServices.length < services.length && (
         <Cell tone="faint" marginLeft={2}>
-          {services.length - listed.length} more
+          {services.length - visibleServices.length} more
         </Cell>
       )}
     </Stack>

@@ -33,43 +33,44 @@ export const typedText = ({ logs, ui: { filter } }: AppState): string | undefine
 export type FooterKey = { readonly label: string; readonly words: string; readonly isOn: boolean };
 
 /** These keys stand at the end of the footer, however little space there is. */
-const ALWAYS_NAMED: readonly Command[] = ['palette', 'help', 'back', 'cancel'];
+const ALWAYS_LISTED: readonly Command[] = ['palette', 'help', 'back', 'cancel'];
 export const KEY_GAP = 2;
 
-/** Lower comes first; equal ones keep the order of the table. */
+/** The order of the keys in the footer. Keys of equal rank keep the order of the key table. */
+const RANK = { urgent: 0, cancel: 1, frequent: 2, other: 3 };
+
 const rank = (state: AppState, { footer, command }: Binding): number => {
-  const isSteering =
-    command === 'cancel-action' ||
-    (command === 'pause' && (state.held ?? state.logs ?? runningRollout(state)) !== undefined);
-  if (footer === 'past' || command === 'log-in' || isSteering) return command === 'cancel-action' ? 1 : 0;
-  // While the cluster is healthy, operators open pages and run their own commands more often than they restart.
-  return state.cluster.verdict === 'ok' && (isOwnKey(command) || command === 'open' || command === 'logs')
-    ? 2
-    : 3;
+  if (command === 'cancel-action') return RANK.cancel;
+  const isPauseRelevant =
+    command === 'pause' && (state.held ?? state.logs ?? runningRollout(state)) !== undefined;
+  if (footer === 'past' || command === 'log-in' || isPauseRelevant) return RANK.urgent;
+  // While the cluster is healthy, operators open pages and run custom commands more often than they restart.
+  const isRoutine = isOwnKey(command) || command === 'open' || command === 'logs';
+  return state.cluster.verdict === 'ok' && isRoutine ? RANK.frequent : RANK.other;
 };
 
 /** The keys that do something here, the most likely one first. */
-const offered = (state: AppState): readonly Binding[] =>
+const offeredBindings = (state: AppState): readonly Binding[] =>
   liveBindings(state)
     .filter((binding) => {
       const { footer, command } = binding;
       if (footer === undefined || (footer === 'past' && state.mode.source !== 'past')) return false;
       if (typeof footer === 'function' && !footer(state)) return false;
-      // The answers to a confirmation are named before they work. A refused plan can only be closed.
+      // The keys of a confirmation are listed even before they are enabled. A refused plan can only be closed.
       if (state.ui.dialog !== undefined) return command !== 'confirm' || !isRefused(state);
       return availability(state, binding) === true;
     })
     .toSorted((one, other) => rank(state, one) - rank(state, other));
 
 /** Why the key for yes does not work yet. */
-const waitText = ({ ui: { dialog, unreadable } }: AppState): string => {
+const confirmDisabledText = ({ ui: { dialog, unreadable } }: AppState): string => {
   if (dialog?.awaitsNodes) return 'waits: checking the nodes …';
   if (dialog?.kind === 'confirm' && dialog.update === 'changed') return 'after enter';
   if (dialog?.kind === 'confirm' && dialog.typed !== (dialog.plan.typed ?? '')) return 'after the name';
   return unreadable === undefined ? 'unlocks shortly' : 'after the last page';
 };
 
-/** Returns as many keys as fit into `columns`, with those in `ALWAYS_NAMED` last. */
+/** Returns as many keys as fit into `columns`, with those in `ALWAYS_LISTED` last. */
 export const footerKeys = (state: AppState, columns: number, ascii: boolean): readonly FooterKey[] => {
   const keyOf = (binding: Binding): FooterKey => {
     const isOn = state.ui.dialog === undefined || availability(state, binding) === true;
@@ -78,18 +79,18 @@ export const footerKeys = (state: AppState, columns: number, ascii: boolean): re
     if (binding.chords.length === 0) return { label, words: '', isOn };
     // The confirm key works only after a moment or a typed name. Without colours, only its text can show that.
     const isTooEarly = binding.command === 'confirm' && !isOn;
-    return { label, words: isTooEarly ? waitText(state) : title, isOn };
+    return { label, words: isTooEarly ? confirmDisabledText(state) : title, isOn };
   };
   const widthOf = ({ label, words }: FooterKey): number => width(`${label} ${words}`.trim()) + KEY_GAP;
-  const isLast = ({ command }: Binding): boolean => ALWAYS_NAMED.includes(command);
-  const all = offered(state);
-  const last = all.filter(isLast).map(keyOf);
-  let space = last.reduce((left, key) => left - widthOf(key), columns + KEY_GAP);
-  const first: FooterKey[] = [];
-  for (const key of all.filter((one) => !isLast(one)).map(keyOf)) {
+  const isTrailing = ({ command }: Binding): boolean => ALWAYS_LISTED.includes(command);
+  const bindings = offeredBindings(state);
+  const trailingKeys = bindings.filter(isTrailing).map(keyOf);
+  let space = trailingKeys.reduce((remaining, key) => remaining - widthOf(key), columns + KEY_GAP);
+  const leadingKeys: FooterKey[] = [];
+  for (const key of bindings.filter((one) => !isTrailing(one)).map(keyOf)) {
     if (widthOf(key) > space) continue;
-    first.push(key);
+    leadingKeys.push(key);
     space -= widthOf(key);
   }
-  return [...first, ...last].filter(({ label }) => label !== '');
+  return [...leadingKeys, ...trailingKeys].filter(({ label }) => label !== '');
 };

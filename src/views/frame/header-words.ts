@@ -50,13 +50,14 @@ const fleetAge = ({ dataMs, trouble }: FleetReport, nowMs: number): TonedText =>
     : [`Prometheus ${formatAge(nowMs - dataMs)} ago`, trouble === undefined ? 'plain' : 'down'];
 
 /** The newest data is called "live" only while it is young enough to support every verdict. */
-const ageOf = (state: AppState): TonedText => {
+const dataAgeLabel = (state: AppState): TonedText => {
   if (state.fleet !== undefined) return fleetAge(state.fleet, state.nowMs);
   const { dataAgeMs, oldMs } = state.cluster;
   if (dataAgeMs === undefined) return ['no data yet', 'faint'];
   const isSshWatched = state.inventory.nodes.some(({ ssh }) => ssh !== undefined);
-  const everyMs = anySignalEveryMs(state.topology, state.options, isSshWatched);
-  const liveMs = state.options.lag === undefined ? LIVE_INTERVALS * everyMs : oldAfterMs(everyMs);
+  const signalIntervalMs = anySignalEveryMs(state.topology, state.options, isSshWatched);
+  const liveMs =
+    state.options.lag === undefined ? LIVE_INTERVALS * signalIntervalMs : oldAfterMs(signalIntervalMs);
   return oldMs === undefined && dataAgeMs <= liveMs
     ? ['live', 'faint']
     : [`stale ${formatAge(oldMs ?? dataAgeMs)}`, 'down'];
@@ -66,7 +67,7 @@ const ageOf = (state: AppState): TonedText => {
 export const timeOf = (state: AppState): readonly TonedText[] =>
   state.mode.source === 'past'
     ? [[` PAST ${formatDateTime(state.nowMs, state.timeZone)} `, 'past']]
-    : [[formatClock(state.nowMs, state.timeZone), 'faint'], ageOf(state)];
+    : [[formatClock(state.nowMs, state.timeZone), 'faint'], dataAgeLabel(state)];
 
 const columnsOf = (...texts: readonly string[]): number =>
   texts.reduce((sum, text) => sum + width(text) + TITLE_GAP, 0);
@@ -78,27 +79,28 @@ const columnsOf = (...texts: readonly string[]): number =>
 export const titleOf = (state: AppState, columns: number, showsHostNote: boolean) => {
   const { banner } = state.mode;
   const { cluster: name, nodes } = state.inventory;
-  const size =
+  const sizeText =
     (isOneHost(state) && nodes[0]?.name) || plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
   const flags = flagsOf(state, showsHostNote);
   const bannerColumns = columns - 2 - columnsOf(...[...flags, ...timeOf(state)].map(([text]) => text));
-  const free = bannerColumns - (banner === undefined ? 0 : columnsOf(`[${banner}]`)) + TITLE_GAP;
-  const isAlone = flags.length === 0 && banner === undefined;
+  const freeColumns = bannerColumns - (banner === undefined ? 0 : columnsOf(`[${banner}]`)) + TITLE_GAP;
+  const hasOnlyName = flags.length === 0 && banner === undefined;
   const texts: TonedText[] = [];
-  if (isAlone || columnsOf(name) <= free) texts.push([clip(name, free - TITLE_GAP), 'strong']);
-  if (size !== name && columnsOf(name, size) <= free) texts.push([size, 'plain']);
+  if (hasOnlyName || columnsOf(name) <= freeColumns)
+    texts.push([clip(name, freeColumns - TITLE_GAP), 'strong']);
+  if (sizeText !== name && columnsOf(name, sizeText) <= freeColumns) texts.push([sizeText, 'plain']);
   return { bannerColumns, texts: [...texts, ...flags] };
 };
 
 /** The figures of the service that users call, as its row in the tree has them. Empty without an access log. */
 export const trafficFigures = (state: AppState): readonly string[] => {
   const figures = instanceFiguresOf(state);
-  const front = frontTraffic(shownCluster(state))?.all ?? [];
+  const frontInstances = frontTraffic(shownCluster(state))?.all ?? [];
   const {
     requests,
     errors = 0,
     p95,
-  } = together(front.flatMap(({ instance }) => figures.get(instance.id) ?? []));
+  } = together(frontInstances.flatMap(({ instance }) => figures.get(instance.id) ?? []));
   if (requests === undefined) return [];
   const rate = `${formatRate(requests)} req/s`;
   return requests === 0

@@ -56,7 +56,7 @@ const Title = ({ rows }: { readonly rows: number }) => {
 };
 
 /** These verdicts put the sentence on a coloured bar. */
-const BARS: Partial<Record<Verdict, BarTone>> = {
+const BAR_TONES: Partial<Record<Verdict, BarTone>> = {
   down: 'banner-red',
   blocked: 'banner-red',
   late: 'banner-orange',
@@ -66,6 +66,8 @@ const BARS: Partial<Record<Verdict, BarTone>> = {
 /** Aligns the texts below the headline with its first letter. */
 const INDENT = 3;
 
+const KEY_HINT_FROM_COLUMNS = 120;
+
 /** The verdict and the figures of a healthy cluster. The figures that do not fit wrap into a row that is hidden. */
 const QuietSummary = () => {
   const { verdict, sentence, users } = useDerived((state) =>
@@ -74,7 +76,7 @@ const QuietSummary = () => {
   const figures = useDerived(trafficFigures);
   const blindSpots = useSelector((state) => blindSpotListOf(state).length);
   const key = useKeyLabel('blind-spots');
-  const hasKey = useViewport().columns >= 120 && key !== undefined;
+  const hasKey = useViewport().columns >= KEY_HINT_FROM_COLUMNS && key !== undefined;
   return (
     <Row paddingX={1} columnGap={1}>
       <Glyph verdict={verdict} />
@@ -100,7 +102,7 @@ const Summary = ({ rows }: { readonly rows: number }) => {
   );
   return (
     <>
-      <Bar tone={BARS[verdict]} height={sentence.length} paddingX={1} columnGap={1}>
+      <Bar tone={BAR_TONES[verdict]} height={sentence.length} paddingX={1} columnGap={1}>
         <Glyph verdict={isAnomaly ? 'unknown' : verdict} />
         <Label tone={verdict === 'ok' ? 'plain' : 'strong'}>{sentence.join('\n')}</Label>
       </Bar>
@@ -114,7 +116,7 @@ const Summary = ({ rows }: { readonly rows: number }) => {
             <Label>{lines.join('\n')}</Label>
           </Box>
         ))}
-        {/* Nobody can take a step in a report. */}
+        {/* A report, whose height is unlimited, omits the next steps. */}
         <Area columns={columns - INDENT} rows={rows === Infinity ? 0 : spareRows}>
           {verdict !== 'ok' && <NextSteps />}
         </Area>
@@ -124,9 +126,9 @@ const Summary = ({ rows }: { readonly rows: number }) => {
 };
 
 const LiveSummary = ({ rows }: { readonly rows: number }) => {
-  const hasStory = useSelector((state) => storyOf(state) !== undefined);
+  const hasProgressBanner = useSelector((state) => storyOf(state) !== undefined);
   if (useSelector(hasQuietHeader)) return <QuietSummary />;
-  return hasStory ? <StoryLines /> : <Summary rows={rows} />;
+  return hasProgressBanner ? <StoryLines /> : <Summary rows={rows} />;
 };
 
 /** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */

@@ -10,19 +10,26 @@ import { UsageBar } from '../nodes/node-cells.tsx';
 import { Row } from '../parts/boxes.tsx';
 import { Cell } from '../parts/text.tsx';
 
+const NARROW_TERMINAL_COLUMNS = 80;
+const BAR_MAX_COLUMNS = 20;
+/** Fits "100 %". */
+const PERCENT_COLUMNS = 5;
+
 export const HostFigures = () => {
   const state = useAppState();
   const node = state.inventory.nodes[0]?.name ?? '';
   const upMs = freshPoll(shown(state).facts.units.get(node), shown(state).nowMs)?.monotonicMs;
   const { cpu, memory: mem, disk } = hostFigures(state, node);
-  const bar = Math.min(20, Math.max(0, Math.floor((useViewport().columns - 80) / 5)));
+  // Each of the three bars gets a fifth of the columns that a wide terminal adds.
+  const extraColumns = Math.max(0, useViewport().columns - NARROW_TERMINAL_COLUMNS);
+  const bar = Math.min(BAR_MAX_COLUMNS, Math.floor(extraColumns / 5));
   return [
     upMs !== undefined && <Cell key="up">{`up ${formatAge(upMs)}`}</Cell>,
     // Without a bar, the padding of the percentage is the gap. "100 %" has no padding, so it needs a gap.
     ...Object.entries({ cpu, mem, disk }).map(([name, percent]) => (
       <Row key={name} columnGap={Number(bar > 0 || percent === 100)}>
         <Cell tone="faint">{name}</Cell>
-        <UsageBar percent={percent} bar={bar} width={bar + 5 + Math.min(1, bar)} />
+        <UsageBar percent={percent} bar={bar} width={bar + PERCENT_COLUMNS + Math.min(1, bar)} />
       </Row>
     )),
   ];

@@ -1,4 +1,7 @@
-/** The temporary status lines below the view: for the configuration, for actions, and for the present. */
+/**
+ * The temporary status lines below the view: notes, a changed configuration, running actions, and the live status while
+ * a recording is shown. Most are drawn into the horizontal line (`Rule`) above the footer.
+ */
 
 import { Box } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
@@ -27,23 +30,23 @@ export const ActionStatus = () => {
   const { columns } = useViewport();
   const backKey = useKeyLabel('back');
   const actionsKey = useKeyLabel('view-events');
-  const [rollout, ...others] = openRollouts(state);
+  const [rollout, ...otherRollouts] = openRollouts(state);
   if (rollout === undefined || !hasActionStatus(state)) return null;
 
   const { verdict, name, progress, tone, endedAtMs, words: fullText } = summarize(rollout, state.nowMs);
   // The command is not repeated: it was in the confirmation, and is on the action's page.
   const statusText = singleActionOf(rollout)?.phase === 'running' ? 'command running' : fullText;
-  const more = others.length > 0 && `+${others.length} more`;
+  const moreHint = otherRollouts.length > 0 && `+${otherRollouts.length} more`;
   const canDismiss = endedAtMs !== undefined && state.ui.stack.length === 1;
   const hints = [
-    more,
+    moreHint,
     canDismiss && backKey && `${backKey} dismisses`,
     actionsKey && `${actionsKey} details`,
   ];
   const fits = width([name, progress, statusText, ...hints].filter(Boolean).join('  ')) + MARGINS <= columns;
   const keys = (
     <Box gap={2}>
-      {more && <Label tone="faint">{more}</Label>}
+      {moreHint && <Label tone="faint">{moreHint}</Label>}
       {canDismiss && <KeyHint command="back">dismisses</KeyHint>}
       <KeyHint command="view-events">details</KeyHint>
     </Box>
@@ -93,7 +96,7 @@ const ConfigLine = ({ status }: { readonly status: ConfigStatus }) => (
 );
 
 /** While the past is shown, this line has the live status and the key that returns to the present. */
-const PresentLine = ({ verdict, sentence }: Present) => (
+const LiveStatusLine = ({ verdict, sentence }: Present) => (
   <Rule right={<KeyHint command="now">returns</KeyHint>}>
     <Box columnGap={1}>
       <Cell tone="faint">now</Cell>
@@ -113,14 +116,16 @@ const HintRule = () => {
 
 /** The header of a healthy cluster has no room for notes, so the first one stands in the rule below the view. */
 const NoteLine = () => {
-  const [note, ...others] = useDerived((state) => (hasQuietHeader(state) ? quietNotesOf(state) : []));
+  const [note, ...otherNotes] = useDerived((state) => (hasQuietHeader(state) ? quietNotesOf(state) : []));
   const key = useKeyLabel('blind-spots');
   const { columns } = useViewport();
   if (note === undefined) return null;
   const text = `${note.label}: ${note.text}`;
-  const more =
-    others.length > 0 ? `+${others.length} in ${key ?? 'the blind spots'}` : width(text) > columns - 4 && key;
-  const hint = note.end?.trim() || more;
+  const moreHint =
+    otherNotes.length > 0
+      ? `+${otherNotes.length} in ${key ?? 'the blind spots'}`
+      : width(text) > columns - 4 && key;
+  const hint = note.end?.trim() || moreHint;
   return (
     <Rule right={hint && <Label tone="faint">{hint}</Label>}>
       <Label tone="flag">{text}</Label>
@@ -130,16 +135,16 @@ const NoteLine = () => {
 
 /** Renders only a rule if there is nothing to report. */
 export const StatusLines = () => {
-  const [config, now] = [useSelector((state) => state.config), useSelector((state) => state.now)];
+  const [config, liveStatus] = [useSelector((state) => state.config), useSelector((state) => state.now)];
   const hasAction = useSelector(hasActionStatus);
   const hasNote = useSelector((state) => hasQuietHeader(state) && quietNotesOf(state).length > 0);
-  if (config === undefined && now === undefined && !hasAction && !hasNote) return <HintRule />;
+  if (config === undefined && liveStatus === undefined && !hasAction && !hasNote) return <HintRule />;
   return (
     <>
       <NoteLine />
       {config !== undefined && <ConfigLine status={config} />}
       <ActionStatus />
-      {now !== undefined && <PresentLine {...now} />}
+      {liveStatus !== undefined && <LiveStatusLine {...liveStatus} />}
     </>
   );
 };

@@ -1,4 +1,7 @@
-/** The header while a boot or an action runs: one sentence from its start to its end, in which only numbers change. */
+/**
+ * The progress banner, which replaces the header's summary while a boot or an action runs. Its sentence stays the same
+ * from start to end, and only the numbers change.
+ */
 
 import { Box } from 'ink';
 import type { PropsWithChildren } from 'react';
@@ -32,7 +35,9 @@ import { actionVerdict } from '../verdict-words.ts';
 
 /** The sentence has a minimum width, so that the bar does not move when a number gains a digit. */
 const SENTENCE_COLUMNS = 60;
-const METER_COLUMNS = { least: 6, most: 40 };
+const METER_COLUMNS = { min: 6, max: 40 };
+/** The bar of an action that takes longer than expected stops here, so that it does not look finished. */
+const RUNNING_MAX_SHARE = 0.95;
 
 type ProgressProps = {
   readonly verdict: Verdict;
@@ -44,20 +49,20 @@ type ProgressProps = {
 /** A sentence about something that takes time, and a bar if there is space for one. */
 export const Progress = ({ verdict, share, children }: ProgressProps) => {
   const { columns } = useViewport();
-  const sentence = Math.max(SENTENCE_COLUMNS, width(children));
-  const meter = Math.min(METER_COLUMNS.most, columns - sentence - 5);
-  const filled = Math.round(Math.min(1, share || 0) * meter);
+  const sentenceColumns = Math.max(SENTENCE_COLUMNS, width(children));
+  const meterColumns = Math.min(METER_COLUMNS.max, columns - sentenceColumns - 5);
+  const filled = Math.round(Math.min(1, share || 0) * meterColumns);
   const { passed, rest } = useTheme().symbols;
   return (
     <Row paddingX={1} columnGap={1}>
       <Glyph verdict={verdict} />
-      <Box width={Math.min(sentence, columns - 4)}>
+      <Box width={Math.min(sentenceColumns, columns - 4)}>
         <Label tone="strong">{children}</Label>
       </Box>
-      {share !== undefined && meter >= METER_COLUMNS.least && (
+      {share !== undefined && meterColumns >= METER_COLUMNS.min && (
         <Cell>
           <Span tone={verdict} text={passed.repeat(filled)} />
-          <Span tone="faint" text={rest.repeat(meter - filled)} />
+          <Span tone="faint" text={rest.repeat(meterColumns - filled)} />
         </Cell>
       )}
     </Row>
@@ -67,30 +72,30 @@ export const Progress = ({ verdict, share, children }: ProgressProps) => {
 const Line = ({ children }: PropsWithChildren) => <Row paddingLeft={3}>{children}</Row>;
 
 /** Shows the impact on users during an outage. Milder impact changes with each step, so the votes replace it. */
-const Users = () => {
+const UserImpact = () => {
   const { verdict, users } = useCluster().headline;
   return <Line>{verdict === 'down' ? <Label tone="down">{users}</Label> : <Quorums />}</Line>;
 };
 
-const Boot = () => {
+const BootBanner = () => {
   const { nodes, done, total, etaMs, heldBy } = useSelector(bootOf);
   const cluster = useCluster();
   const { headline } = cluster;
-  const isWhole = useSelector((state) => shown(state).bootSinceMs !== undefined);
-  const names = nodes.flatMap(({ node, seen, over }) => (isWhole || (seen && !over) ? node : []));
+  const isClusterBoot = useSelector((state) => shown(state).bootSinceMs !== undefined);
+  const names = nodes.flatMap(({ node, seen, over }) => (isClusterBoot || (seen && !over) ? node : []));
   const bootingNodes = names.length > 1 ? plural(names.length, 'node') : listNodes(names);
-  const left =
+  const timeLeft =
     etaMs === undefined && done < total ? 'time left not known' : `about ${formatElapsed(etaMs ?? 0)} left`;
   const { columns } = useViewport();
   const isOnTime = ['ok', 'starting', 'unknown'].includes(headline.verdict);
-  const holder = nodes.find(({ node }) => node === heldBy?.node);
-  const log = holder?.at && entryLog(cluster, holder.node, holder.at);
+  const slowestNode = nodes.find(({ node }) => node === heldBy?.node);
+  const log = slowestNode?.at && entryLog(cluster, slowestNode.node, slowestNode.at);
   const cause = isOnTime ? undefined : headline.cause;
   const logLines = log === undefined ? [] : wrapTo(`Log: ${log}`, columns - 4, cause ? 1 : 2);
   return (
     <>
       <Progress verdict={isOnTime ? 'starting' : 'late'} share={done / total}>
-        {`Booting ${bootingNodes}: ${done} of ${total} steps done, ${left}.`}
+        {`Booting ${bootingNodes}: ${done} of ${total} steps done, ${timeLeft}.`}
       </Progress>
       <Line>{heldBy && <Label>Waiting for {heldBy.words}</Label>}</Line>
       <Quorums paddingLeft={3} />
@@ -122,11 +127,14 @@ const Steps = ({ steps }: { readonly steps: readonly RolloutStep[] }) => {
   const cells = steps.map((step) => ({ text: stepText(topology, step.plan), verdict: stepVerdict(step) }));
   const cellWidth = Math.min(columns, Math.max(...cells.map(({ text }) => width(text))) + 4);
   const perRow = Math.max(1, Math.floor(columns / cellWidth));
-  const ended = steps.filter(({ state }) => state === 'ended').length;
-  const top = Math.max(0, Math.min(Math.floor(ended / perRow), Math.ceil(steps.length / perRow) - rows));
+  const endedCount = steps.filter(({ state }) => state === 'ended').length;
+  const firstRow = Math.max(
+    0,
+    Math.min(Math.floor(endedCount / perRow), Math.ceil(steps.length / perRow) - rows),
+  );
   return (
     <Box flexWrap="wrap">
-      {cells.slice(top * perRow, (top + rows) * perRow).map(({ text, verdict }) => (
+      {cells.slice(firstRow * perRow, (firstRow + rows) * perRow).map(({ text, verdict }) => (
         <Cell key={text} width={cellWidth} tone={verdict ?? 'faint'}>
           {`${verdict === undefined ? symbols.dot : glyph(verdict)} ${text}`}
         </Cell>
@@ -135,38 +143,41 @@ const Steps = ({ steps }: { readonly steps: readonly RolloutStep[] }) => {
   );
 };
 
-const rolloutDoing = (topology: Topology, { verb, name, quorum, steps }: RolloutPlan): string => {
+const rolloutActivityText = (topology: Topology, { verb, name, quorum, steps }: RolloutPlan): string => {
   if (verb !== 'fix') return `${verbs[verb].doing} ${name}`;
-  const lost = quorum.find(({ now, needed }) => now < needed);
-  if (lost !== undefined) return `fixing ${serviceTitle(topology, lost.service)}'s quorum`;
+  const lostQuorum = quorum.find(({ now, needed }) => now < needed);
+  if (lostQuorum !== undefined) return `fixing ${serviceTitle(topology, lostQuorum.service)}'s quorum`;
   const units = steps.flatMap(({ plan }) => (plan.verb === 'bring-up' ? plan.starts : plan.units));
-  const [first = unitLabel(units[0] ?? name), ...others] = new Set(
+  const [first = unitLabel(units[0] ?? name), ...otherTitles] = new Set(
     units.flatMap((unit) => serviceByUnit(topology, unit)?.title ?? []),
   );
-  return `fixing ${first}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  return `fixing ${first}${otherTitles.length > 0 ? ` and ${otherTitles.length} more` : ''}`;
 };
 
-const Acting = ({ rollout }: { readonly rollout: Rollout }) => {
+const RolloutBanner = ({ rollout }: { readonly rollout: Rollout }) => {
   const { topology } = useCluster();
   const { plan, steps, startedAtMs } = rollout;
   const elapsedMs = useSelector((state) => Math.max(0, shown(state).nowMs - startedAtMs));
-  const single = singlePlanOf(plan);
-  const doing = single
-    ? `${verbs[displayedVerb(single)].doing} ${targetPhrase(single.target)}`
-    : rolloutDoing(topology, plan);
-  const step = steps.length > 1 ? `${actionCountText(rollout)}, ` : '';
+  const singlePlan = singlePlanOf(plan);
+  const activity = singlePlan
+    ? `${verbs[displayedVerb(singlePlan)].doing} ${targetPhrase(singlePlan.target)}`
+    : rolloutActivityText(topology, plan);
+  const stepCount = steps.length > 1 ? `${actionCountText(rollout)}, ` : '';
   return (
     <>
-      <Progress verdict="starting" share={Math.min(0.95, elapsedMs / (plan.expectedMs || Infinity))}>
-        {`${asSentence(doing)}: ${step}${formatProgress(elapsedMs, plan.expectedMs)}.`}
+      <Progress
+        verdict="starting"
+        share={Math.min(RUNNING_MAX_SHARE, elapsedMs / (plan.expectedMs || Infinity))}
+      >
+        {`${asSentence(activity)}: ${stepCount}${formatProgress(elapsedMs, plan.expectedMs)}.`}
       </Progress>
-      <Users />
-      <Region marginLeft={3}>{!single && <Steps steps={steps} />}</Region>
+      <UserImpact />
+      <Region marginLeft={3}>{!singlePlan && <Steps steps={steps} />}</Region>
     </>
   );
 };
 
 export const StoryLines = () => {
-  const story = storyOf(useAppState());
-  return story && (story.kind === 'boot' ? <Boot /> : <Acting rollout={story.rollout} />);
+  const banner = storyOf(useAppState());
+  return banner && (banner.kind === 'boot' ? <BootBanner /> : <RolloutBanner rollout={banner.rollout} />);
 };

@@ -33,16 +33,18 @@ type Item = {
   readonly end?: string;
 };
 
+type RowBudget = ReturnType<typeof createRowBudget>;
+
 /** Hands out `rows` rows to items, first come, first served. An item without a row is not shown. */
-const createBudget = (columns: number, rows: number) => {
-  const granted = new Map<Item, number>();
+const createRowBudget = (columns: number, rows: number) => {
+  const grantedRows = new Map<Item, number>();
   const columnsOf = ({ label }: Item): number => columns - MARGINS - (label ? LABEL_COLUMNS : 0);
-  const rowsOf = (item: Item): number => granted.get(item) ?? 0;
+  const rowsOf = (item: Item): number => grantedRows.get(item) ?? 0;
   const rowsFor = (item: Item, text: string): number => wrap(text + (item.end ?? ''), columnsOf(item)).length;
-  const free = (): number => [...granted.values()].reduce((left, taken) => left - taken, rows);
+  const free = (): number => [...grantedRows.values()].reduce((remaining, taken) => remaining - taken, rows);
   /** Raises the item's rows to `wanted`, as far as rows are free. */
   const grant = (item: Item, wanted: number): void => {
-    granted.set(item, Math.max(rowsOf(item), Math.min(wanted, rowsOf(item) + free())));
+    grantedRows.set(item, Math.max(rowsOf(item), Math.min(wanted, rowsOf(item) + free())));
   };
   return {
     free,
@@ -59,14 +61,14 @@ const createBudget = (columns: number, rows: number) => {
     linesOf: (item: Item, text = item.text): readonly string[] => {
       const { end = '' } = item;
       const lines = wrapTo(text, columnsOf(item), rowsOf(item));
-      return lines.map((line, at) =>
-        at < lines.length - 1 ? line : clip(line, columnsOf(item) - width(end)) + end,
+      return lines.map((line, index) =>
+        index < lines.length - 1 ? line : clip(line, columnsOf(item) - width(end)) + end,
       );
     },
   };
 };
 
-const dotted = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(' · ');
+const joinWithDots = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(' · ');
 
 const moreText = (count: number): string => (count > 0 ? ` · +${count} more` : '');
 
@@ -79,7 +81,7 @@ const causeText = (
 ): string => {
   const state = log === undefined || details.includes('unit state') ? why : '';
   const since = `${details.includes('first seen') && !isOlder ? 'first seen ' : ''}${age} ago`;
-  return dotted(where, [state, log].filter(Boolean).join(': '), details.includes('age') ? since : '');
+  return joinWithDots(where, [state, log].filter(Boolean).join(': '), details.includes('age') ? since : '');
 };
 
 /** A cause with as many details as fit. `isNamedAbove` lets a long error take the room of the cause's name, too. */
@@ -91,15 +93,15 @@ const fittedCause = (parts: CauseParts, isNamedAbove: boolean, fits: (text: stri
 };
 
 /** Whether the cause is a first-boot step, whose name tends to be long, and the headline's sentence is about it. */
-const isStepInHeadline = ({ id }: CauseParts, { findings: [top] }: Cluster): boolean =>
-  top?.id === id && top.subjects.every(({ kind }) => kind === 'step');
+const isStepInHeadline = ({ id }: CauseParts, { findings: [topFinding] }: Cluster): boolean =>
+  topFinding?.id === id && topFinding.subjects.every(({ kind }) => kind === 'step');
 
 /** Returns the causes outside maintenance. The others are represented by the note on their maintenance. */
 const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
   (headline.causes ?? []).filter(({ id }) => !causes.some((one) => one.id === id && one.inMaintenance));
 
 /** Describes the last incident and the key that shows it, because operators often arrive after it has ended. */
-const earlierTrouble = (state: AppState): readonly Item[] => {
+const earlierIncidentNotes = (state: AppState): readonly Item[] => {
   if (state.earlier === undefined) return [];
   const { fromMs, toMs, sentence } = state.earlier;
   const key = keyLabel(state, 'beginning');
@@ -108,25 +110,28 @@ const earlierTrouble = (state: AppState): readonly Item[] => {
 };
 
 /** The notes of a headline that lists no causes. */
-const remarksOf = (state: AppState): readonly Item[] => {
+const headlineNotesOf = (state: AppState): readonly Item[] => {
   const { verdict, headline } = shown(state).cluster;
   const { causes, cause, remedy, causeLabel = 'note' } = headline;
   if (causes !== undefined) return [];
   // Without services, the tree has space for the whole remedy, and shows it.
-  const next =
+  const remedyNotes =
     remedy !== undefined && state.topology.services.length > 0 ? [{ label: 'next', text: remedy }] : [];
-  if (cause === undefined) return verdict === 'ok' ? [...earlierTrouble(state), ...next] : next;
-  return [{ label: causeLabel, text: cause }, ...next];
+  if (cause === undefined)
+    return verdict === 'ok' ? [...earlierIncidentNotes(state), ...remedyNotes] : remedyNotes;
+  return [{ label: causeLabel, text: cause }, ...remedyNotes];
 };
 
 /** Returns notes on the first `max` maintenance entries, and on a problem of this host. */
-const notesOf = (state: AppState, max: number): readonly Item[] => {
+const maintenanceAndHostNotes = (state: AppState, max: number): readonly Item[] => {
   const { cluster } = shown(state);
   const { here } = cluster.headline;
-  const all = maintenanceLines(cluster, state.timeZone);
-  const notes = all
-    .slice(0, max)
-    .map((text, at) => ({ label: 'note', text, end: at === max - 1 ? moreText(all.length - max) : '' }));
+  const maintenanceTexts = maintenanceLines(cluster, state.timeZone);
+  const notes = maintenanceTexts.slice(0, max).map((text, index) => ({
+    label: 'note',
+    text,
+    end: index === max - 1 ? moreText(maintenanceTexts.length - max) : '',
+  }));
   return here === undefined ? notes : [...notes, { label: 'note', text: here }];
 };
 
@@ -141,72 +146,109 @@ type Summary = {
   readonly spareRows: number;
 };
 
-/** The lines of the summary in `columns` by `rows`. With infinite rows, nothing is clipped. */
-export const summaryOf = (state: AppState, columns: number, rows: number): Summary => {
+type CauseItem = Item & { readonly parts: CauseParts };
+
+/** Returns items for at most `max` causes: as many as the free rows allow after `reservedRows`, but at least one. */
+const fittingCauses = (
+  causes: readonly CauseParts[],
+  budget: RowBudget,
+  { max, reservedRows }: { readonly max: number; readonly reservedRows: number },
+): readonly CauseItem[] => {
+  const items = causes.map((parts) => ({ parts, label: parts.label, text: causeText(parts, []) }));
+  // A second row for the first cause's error matters more than a further cause.
+  const isFirstLong = items[0] !== undefined && budget.rowsFor(items[0], items[0].text) > 1;
+  const count = Math.min(max, Math.max(1, budget.free() - reservedRows - Number(isFirstLong)));
+  return items
+    .slice(0, count)
+    .map((item, index) => ({ ...item, end: index === count - 1 ? moreText(items.length - count) : '' }));
+};
+
+/** Gives rows to the causes, and reserves one for the next repair step, which another component draws. */
+const placeCausesAndStep = (state: AppState, budget: RowBudget) => {
   const { cluster } = shown(state);
-  const { depth, users: impact = depth, isUnexplained } = cluster.headline;
-  const { place, extend, fits, free, linesOf, rowsFor, rowsOf } = createBudget(columns, rows);
+  // Without a known cause, the evidence matters more than further symptoms and than a step.
+  const isEvidenceFirst = cluster.headline.isUnexplained === true && firstCluesOf(state).length > 0;
+  const hasStep =
+    !isEvidenceFirst && budget.free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
+  const causes = fittingCauses(openCauses(cluster), budget, {
+    max: isEvidenceFirst ? 1 : CAUSES_MAX,
+    reservedRows: Number(hasStep),
+  });
+  const stepPlaceholder: Item = { text: '' };
+  budget.place(...causes);
+  if (hasStep) budget.place(stepPlaceholder);
+  for (const cause of causes) budget.extend(cause);
+  return { causes, stepRows: budget.rowsOf(stepPlaceholder) };
+};
+
+const firstSentenceOf = (text: string): string => text.split(/(?<=\.) /u)[0] ?? '';
+
+/** A leading log quotation, and the verdict above it, get rows for a text of this many screen widths. */
+const QUOTE_SCREEN_WIDTHS = 1.5;
+
+/** Creates the items of the summary, and gives them their rows. The statements are in the order of importance. */
+const allocateRows = (state: AppState, columns: number, rows: number) => {
+  const { cluster } = shown(state);
+  const budget = createRowBudget(columns, rows);
   const clues = firstCluesOf(state);
   const hasChange = blamesChange(cluster, clues.slice(0, 2));
   const sentence: Item = { text: wholeSentence(cluster.headline, hasChange && rows > 4) };
-  const users: Item = { text: impact ?? '' };
-  place(sentence, ...(impact ? [users] : []));
+  const impact: Item = { text: cluster.headline.users ?? cluster.headline.depth ?? '' };
+  budget.place(sentence);
+  if (impact.text !== '') budget.place(impact);
 
-  const open = openCauses(cluster);
-  // Without a known cause, the evidence matters more than further symptoms and than a step.
-  const isEvidenceFirst = isUnexplained === true && clues.length > 0;
-  const hasStep = !isEvidenceFirst && free() > 1 && nextStepsOf(state).some(({ lastResort }) => !lastResort);
-  const items = open.map((parts) => ({
-    parts,
-    label: parts.label,
-    text: causeText(parts, []),
-  }));
-  // A second row for the first cause's error matters more than a further cause.
-  const isFirstLong = items[0] !== undefined && rowsFor(items[0], items[0].text) > 1;
-  const count = Math.min(
-    isEvidenceFirst ? 1 : CAUSES_MAX,
-    Math.max(1, free() - Number(hasStep) - Number(isFirstLong)),
-  );
-  const causes = items
-    .slice(0, count)
-    .map((item, at) => ({ ...item, end: at === count - 1 ? moreText(items.length - count) : '' }));
-  const step: Item = { text: '' };
-  place(...causes, ...(hasStep ? [step] : []));
-  for (const cause of causes) extend(cause);
+  const { causes, stepRows } = placeCausesAndStep(state, budget);
   // Show the whole first sentence, because its verb comes after the list of what fails.
-  const [firstImpact = ''] = users.text.split(/(?<=\.) /u);
-  extend(users, firstImpact);
-  const remarks = remarksOf(state);
-  // Without any cause, the message of the first quoted line matters more than further clues.
-  const quotes = open.length === 0 ? clues.slice(0, 1).filter(({ label }) => label === 'log') : [];
-  place(...quotes);
-  for (const item of quotes.length > 0 ? [...quotes, sentence] : [])
-    extend(item, clip(item.text, 1.5 * columns));
-  place(...clues, ...remarks);
-  const notes = notesOf(state, free());
-  place(...notes);
-  for (const item of [sentence, users, ...clues.slice(0, 1), ...remarks]) extend(item);
-  for (const cause of causes) extend(cause, causeText(cause.parts, ['age']));
+  budget.extend(impact, firstSentenceOf(impact.text));
 
-  const labelled = (item: Item, text?: string) => ({ label: item.label, lines: linesOf(item, text) });
-  const causeNotes = causes.map((cause) =>
-    labelled(
-      cause,
-      fittedCause(cause.parts, isStepInHeadline(cause.parts, cluster), (text) => fits(cause, text)),
-    ),
-  );
-  // The second sentence lists what still works. Its first words alone would read as further failures.
-  const isSecondReadable = fits(users, users.text.slice(0, firstImpact.length + READABLE_COLUMNS));
+  // Without any cause, the message of the first quoted line matters more than further clues.
+  const [firstClue] = clues;
+  if (causes.length === 0 && firstClue?.label === 'log') {
+    budget.place(firstClue);
+    for (const item of [firstClue, sentence])
+      budget.extend(item, clip(item.text, QUOTE_SCREEN_WIDTHS * columns));
+  }
+
+  const headlineNotes = headlineNotesOf(state);
+  budget.place(...clues, ...headlineNotes);
+  const otherNotes = maintenanceAndHostNotes(state, budget.free());
+  budget.place(...otherNotes);
+
+  // The remaining rows go to texts that would otherwise be clipped.
+  for (const item of [sentence, impact, ...clues.slice(0, 1), ...headlineNotes]) budget.extend(item);
+  for (const cause of causes) budget.extend(cause, causeText(cause.parts, ['age']));
+  return { budget, sentence, impact, causes, clues, notes: [...headlineNotes, ...otherNotes], stepRows };
+};
+
+/** The second sentence lists what still works. Its first words alone would read as further failures. */
+const impactLines = (impact: Item, budget: RowBudget): readonly string[] => {
+  const firstSentence = firstSentenceOf(impact.text);
+  const isSecondReadable = budget.fits(impact, impact.text.slice(0, firstSentence.length + READABLE_COLUMNS));
+  return budget.linesOf(impact, isSecondReadable ? impact.text : firstSentence);
+};
+
+/** The lines of the summary in `columns` by `rows`. With infinite rows, nothing is clipped. */
+export const summaryOf = (state: AppState, columns: number, rows: number): Summary => {
+  const { budget, sentence, impact, causes, clues, notes, stepRows } = allocateRows(state, columns, rows);
+  const labelledLines = (item: Item, text?: string) => ({
+    label: item.label,
+    lines: budget.linesOf(item, text),
+  });
+  const causeNotes = causes.map((cause) => {
+    const isNamedAbove = isStepInHeadline(cause.parts, shown(state).cluster);
+    const fittedText = fittedCause(cause.parts, isNamedAbove, (text) => budget.fits(cause, text));
+    return labelledLines(cause, fittedText);
+  });
   return {
-    sentence: linesOf(sentence),
-    users: linesOf(users, isSecondReadable ? users.text : firstImpact),
+    sentence: budget.linesOf(sentence),
+    users: impactLines(impact, budget),
     notes: [
       ...causeNotes.slice(0, 1),
-      ...quotesFirst(clues).map((clue) => labelled(clue)),
+      ...quotesFirst(clues).map((clue) => labelledLines(clue)),
       ...causeNotes.slice(1),
-      ...[...remarks, ...notes].map((item) => labelled(item)),
+      ...notes.map((note) => labelledLines(note)),
     ].filter(({ lines }) => lines.length > 0),
-    spareRows: free() + rowsOf(step),
+    spareRows: budget.free() + stepRows,
   };
 };
 
@@ -236,12 +278,12 @@ export const quietNotesOf = (state: AppState): readonly Item[] => {
   const notices = cluster.findings.flatMap(({ role, kind, summary }) =>
     role === 'notice' && kind !== 'not-found' && !isWaiting ? summary : [],
   );
-  // The remark of a headline from Prometheus belongs to no finding.
+  // The note of a headline from Prometheus belongs to no finding.
   const texts = [here, ...maintenanceLines(cluster, state.timeZone), ...notices, state.fleet && cause];
   const asNote = (text: string | undefined) => (text === undefined ? [] : { label: 'note', text });
   return [
     ...[...new Set(texts)].flatMap(asNote),
-    ...earlierTrouble(state),
+    ...earlierIncidentNotes(state),
     ...rebootNotes(state).flatMap(asNote),
   ];
 };

@@ -1,4 +1,4 @@
-/** The rule below the header: the views with the current one marked, and what narrows the list. */
+/** The tab bar below the header: the views with the current one highlighted, and a note on filters and marks. */
 
 import type { Theme } from '../../hooks/screen/theme.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
@@ -41,12 +41,12 @@ const listNote = (state: AppState, { symbols: { branch } }: Theme): string => {
 };
 
 const tabsOf = (state: AppState, { ascii }: Theme): readonly Tab[] => {
-  const open = state.ui.stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
+  const openView = state.ui.stack.findLast(({ view }) => view in MAIN_VIEW_SPECS)?.view;
   return bindingsOf(state)
     .filter(({ kind }) => kind === 'tab')
     .map((tab) => ({
       label: `${bindingLabel(state, tab, ascii) ?? tab.title}${tab.chords.length > 0 ? ` ${tab.title}` : ''}`,
-      isOpen: tab.command === `view-${open}`,
+      isOpen: tab.command === `view-${openView}`,
     }));
 };
 
@@ -55,17 +55,20 @@ export const Tabs = () => {
   const { columns } = useViewport();
   const tabs = useDerived((state) => tabsOf(state, theme));
   const note = useSelector((state) => listNote(state, theme));
-  const besideTabs = tabs.reduce((left, { label }) => left - width(label) - TAB_GAP, columns - RULE_ENDS);
+  const freeColumns = tabs.reduce(
+    (remaining, { label }) => remaining - width(label) - TAB_GAP,
+    columns - RULE_ENDS,
+  );
   // An active filter must not go unnoticed, so in a narrow terminal the note clips the tabs.
-  const clippedNote = clip(note, Math.max(NOTE_MIN_COLUMNS, besideTabs));
+  const clippedNote = clip(note, Math.max(NOTE_MIN_COLUMNS, freeColumns));
   return (
     <Rule right={note !== '' && <Label tone="flag">{clippedNote}</Label>}>
       <Label>
-        {tabs.map(({ label, isOpen }, at) => (
+        {tabs.map(({ label, isOpen }, index) => (
           <Span
             key={label}
             tone={isOpen ? 'key' : 'faint'}
-            gap={at < tabs.length - 1 ? TAB_GAP : 0}
+            gap={index < tabs.length - 1 ? TAB_GAP : 0}
             text={label}
           />
         ))}

@@ -27,7 +27,7 @@ import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
-const MEANINGS: readonly (readonly [Verdict, string])[] = [
+const VERDICT_MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['ok', 'every check passes'],
   ['degraded', 'it answers, but wrongly or too slowly'],
   ['starting', 'no answer yet, within its expected start time'],
@@ -38,7 +38,7 @@ const MEANINGS: readonly (readonly [Verdict, string])[] = [
 ];
 
 /** The state as the view beneath the help sees it. */
-const beneath = (state: AppState): AppState =>
+const withoutHelp = (state: AppState): AppState =>
   topFrame(state.ui).view === 'help' ? withUi(state, { stack: withoutTop(state.ui) }) : state;
 
 type KeyHelp = {
@@ -79,23 +79,22 @@ const keySection = (
   }),
 });
 
+const sectionOf = ({ chords, scopes }: Binding): 'palette' | 'everywhere' | 'currentView' => {
+  if (chords.length === 0) return 'palette';
+  return scopes.includes('view') ? 'everywhere' : 'currentView';
+};
+
 /** The commands of the view beneath the help; in full, also the keys of the tabs, of inputs and of confirmations. */
 const sectionsOf = (state: AppState, ascii: boolean): readonly KeySection[] => {
-  const viewState = beneath(state);
+  const viewState = withoutHelp(state);
   const { helpInFull } = state.ui;
-  const live = liveBindings(viewState).filter(({ kind }) => helpInFull || kind !== 'tab');
-  const {
-    here = [],
-    everywhere = [],
-    palette = [],
-  } = Object.groupBy(live, ({ chords, scopes }) =>
-    chords.length === 0 ? 'palette' : scopes.includes('view') ? 'everywhere' : 'here',
-  );
+  const activeBindings = liveBindings(viewState).filter(({ kind }) => helpInFull || kind !== 'tab');
+  const { currentView = [], everywhere = [], palette = [] } = Object.groupBy(activeBindings, sectionOf);
   const inputKeys = bindingsOf(state)
     .filter(({ scopes }) => helpInFull && scopes.every((scope) => INPUTS.includes(scope)))
     .map((binding): Binding => ({ ...binding, enabled: () => true }));
   return [
-    keySection('In this view', here, viewState, ascii),
+    keySection('In this view', currentView, viewState, ascii),
     keySection('Everywhere', everywhere, viewState, ascii),
     keySection(IN_PALETTE, palette, viewState, ascii),
     keySection('While typing, and when asked to confirm', inputKeys, viewState, ascii),
@@ -109,8 +108,8 @@ const ConfigProblems = () => {
   return (
     <Stack marginBottom={1}>
       <Label tone="strong">The new configuration is not used</Label>
-      {[...config.problems.entries()].map(([place, problem]) => (
-        <Stack key={place} paddingLeft={2}>
+      {[...config.problems.entries()].map(([index, problem]) => (
+        <Stack key={index} paddingLeft={2}>
           <Paragraph>{problemLine(problem)}</Paragraph>
           <Paragraph tone="faint" paddingLeft={2}>{`remedy: ${sanitiseLine(problem.remedy)}`}</Paragraph>
         </Stack>
@@ -126,9 +125,9 @@ const GAPS = 2;
 const KeyCard = () => {
   const theme = useTheme();
   const { columns } = useViewport();
-  const all = sectionsOf(useAppState(), theme.ascii);
-  const keys = all.flatMap((section) => (section.title === IN_PALETTE ? [] : section.keys));
-  const keyless = all.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
+  const sections = sectionsOf(useAppState(), theme.ascii);
+  const keys = sections.flatMap((section) => (section.title === IN_PALETTE ? [] : section.keys));
+  const paletteCommands = sections.find(({ title }) => title === IN_PALETTE)?.keys ?? [];
   // The theme for screen readers has no glyphs or colours, so the text must say that a key is disabled.
   const keyText = ({ title, isOn }: KeyHelp): string =>
     isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
@@ -147,18 +146,18 @@ const KeyCard = () => {
         ))}
       </Stack>
       <Box flexWrap="wrap" columnGap={2} paddingLeft={1}>
-        {MEANINGS.map(([verdict]) => (
+        {VERDICT_MEANINGS.map(([verdict]) => (
           <Status key={verdict} verdict={verdict} />
         ))}
       </Box>
       <Paragraph
         paddingLeft={1}
-      >{`${IN_PALETTE}: ${keyless.map(({ title }) => title).join(', ')}`}</Paragraph>
+      >{`${IN_PALETTE}: ${paletteCommands.map(({ title }) => title).join(', ')}`}</Paragraph>
     </>
   );
 };
 
-const KEYS_COLUMNS = 17;
+const FULL_HELP_LABEL_COLUMNS = 17;
 
 const FullHelp = () => {
   const { ascii, glyph } = useTheme();
@@ -171,7 +170,7 @@ const FullHelp = () => {
             <Field
               key={id}
               label={labels.join(' ')}
-              labelWidth={KEYS_COLUMNS}
+              labelWidth={FULL_HELP_LABEL_COLUMNS}
               labelTone={isOn ? 'key' : 'faint'}
               tone={isOn ? 'plain' : 'faint'}
             >
@@ -182,11 +181,11 @@ const FullHelp = () => {
       ))}
       <Stack>
         <Label tone="strong">Marks</Label>
-        {MEANINGS.map(([verdict, meaning]) => (
+        {VERDICT_MEANINGS.map(([verdict, meaning]) => (
           <Field
             key={verdict}
             label={`${glyph(verdict)} ${verdict}`}
-            labelWidth={KEYS_COLUMNS}
+            labelWidth={FULL_HELP_LABEL_COLUMNS}
             labelTone={verdict}
           >
             {meaning}

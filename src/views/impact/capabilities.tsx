@@ -16,7 +16,7 @@ import { CAPABILITY_VERDICTS } from '../verdict-words.ts';
 
 const STATE_COLUMNS = 9;
 /** The mark, its gap, and the left margin of the page. */
-const AROUND = 3;
+const MARGIN_COLUMNS = 3;
 const TITLE_MAX = 30;
 /** The share of the remaining columns that the causes get. The mitigation has the rest. */
 const CAUSE_SHARE = 0.5;
@@ -40,11 +40,14 @@ const stateTone = (state: CapabilityStatus) => (state === 'works' ? 'faint' : CA
 
 const useColumns = (): Columns<CapabilityState> => {
   const titleOf = useServiceTitle();
-  const longest = Math.max(10, ...useCluster().capabilities.map(({ title }) => width(title)));
-  const titleWidth = Math.min(longest, TITLE_MAX);
-  const rest = useViewport().columns - AROUND - titleWidth - 1 - STATE_COLUMNS;
+  const longestTitle = Math.max(10, ...useCluster().capabilities.map(({ title }) => width(title)));
+  const titleWidth = Math.min(longestTitle, TITLE_MAX);
+  const remainingColumns = useViewport().columns - MARGIN_COLUMNS - titleWidth - 1 - STATE_COLUMNS;
   const hasMitigations = useHasMitigationColumn();
-  const causeColumns = Math.max(0, Math.floor(hasMitigations ? rest * CAUSE_SHARE : rest) - 1);
+  const causeColumns = Math.max(
+    0,
+    Math.floor(hasMitigations ? remainingColumns * CAUSE_SHARE : remainingColumns) - 1,
+  );
   return [
     { width: 1, cell: ({ state }) => <Glyph verdict={CAPABILITY_VERDICTS[state]} /> },
     {
@@ -71,7 +74,7 @@ const useColumns = (): Columns<CapabilityState> => {
     hasMitigations && {
       title: 'MITIGATION',
       tone: ({ state }) => (state === 'works' ? 'faint' : 'plain'),
-      cell: ({ mitigation }) => clipAtClause(mitigation ?? '', rest - causeColumns - 1),
+      cell: ({ mitigation }) => clipAtClause(mitigation ?? '', remainingColumns - causeColumns - 1),
     },
   ];
 };
@@ -109,7 +112,7 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
   const mitigations = new Set(
     useHasMitigationColumn() ? [] : capabilities.flatMap((one) => one.mitigation ?? []),
   );
-  const folded = isFolded ? FOLDABLE : [];
+  const foldedStates = isFolded ? FOLDABLE : [];
   if (capabilities.length === 0) {
     return (
       <Paragraph>
@@ -118,12 +121,12 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
       </Paragraph>
     );
   }
-  const items = capabilities.filter(({ state }) => !folded.includes(state));
+  const items = capabilities.filter(({ state }) => !foldedStates.includes(state));
   return (
     <>
       <StaticTable columns={columns} items={items} hasHeadings={false} indent={0} />
       <Stack marginLeft={-1}>
-        {folded.map((status) => (
+        {foldedStates.map((status) => (
           <Field
             key={status}
             label={`${glyph(CAPABILITY_VERDICTS[status])} ${capabilityWord(status)}`}

@@ -14,7 +14,7 @@ import { width } from '../text.ts';
 /** The share of a row that a stage takes if it makes calls. */
 const STAGE_SHARE = 0.48;
 /** The columns before the name of a stage: two for the line, one for the status glyph, and a gap after each. */
-const BEFORE_NAME = 5;
+const NAME_INDENT = 5;
 /** The one-column gaps after the name of a stage and after its text. */
 const GAP_COLUMNS = 2;
 
@@ -61,21 +61,21 @@ export const PathDiagram = ({ path, hasLabels }: Props) => {
   const titleOf = useServiceTitle();
   const stageColumns = Math.floor(useViewport().columns * STAGE_SHARE);
   const { forward: stages = [], call: calls = [] } = Object.groupBy(path.hops, ({ hop }) => hop.kind);
-  const widest = (hops: readonly PathHop[]): number =>
+  const maxNameWidth = (hops: readonly PathHop[]): number =>
     Math.max(0, ...hops.map(({ hop }) => width(titleOf(hop.to))));
   const callsOf = (service: string) => calls.filter(({ hop }) => hop.from === service);
 
   /** A call, followed by the services that its receiver calls in turn, unless that is a stage with rows of its own. */
   const drawCall = (call: PathHop) => {
     const isStage = stages.some(({ hop }) => hop.to === call.hop.to);
-    const further = isStage ? [] : callsOf(call.hop.to).map(({ hop }) => titleOf(hop.to));
+    const nestedCallees = isStage ? [] : callsOf(call.hop.to).map(({ hop }) => titleOf(hop.to));
     return (
       <>
         <Span tone={lineTone(call)} gap={1} text={arrow} />
         <Receiver
           hop={call}
-          purpose={[call.hop.label, ...further].join(` ${arrow} `)}
-          nameColumns={widest(calls)}
+          purpose={[call.hop.label, ...nestedCallees].join(` ${arrow} `)}
+          nameColumns={maxNameWidth(calls)}
         />
       </>
     );
@@ -85,8 +85,10 @@ export const PathDiagram = ({ path, hasLabels }: Props) => {
     const { label, port = '', from, to, role = '' } = stage.hop;
     const [firstCall, ...otherCalls] = callsOf(to);
     const isLast = index === stages.length - 1;
-    const corner = isLast ? branch.end : index === 0 && !hasLabels ? corners[0] : branch.tee;
-    const textColumns = firstCall && Math.max(0, stageColumns - BEFORE_NAME - widest(stages) - GAP_COLUMNS);
+    const junction = index === 0 && !hasLabels ? corners[0] : branch.tee;
+    const corner = isLast ? branch.end : junction;
+    const textColumns =
+      firstCall && Math.max(0, stageColumns - NAME_INDENT - maxNameWidth(stages) - GAP_COLUMNS);
     // The line is solid (`hard`) as far as the request gets, and dashed (`soft`) after the hop at which it fails.
     const line = stage.reached ? branch.hard : branch.soft;
     return (
@@ -100,7 +102,7 @@ export const PathDiagram = ({ path, hasLabels }: Props) => {
         )}
         <Spans>
           <Span tone={lineTone(stage)} gap={1} text={corner + line} />
-          <Receiver hop={stage} purpose={role} nameColumns={widest(stages)} textColumns={textColumns} />
+          <Receiver hop={stage} purpose={role} nameColumns={maxNameWidth(stages)} textColumns={textColumns} />
           {firstCall && drawCall(firstCall)}
         </Spans>
         {otherCalls.map((call) => (

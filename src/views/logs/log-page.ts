@@ -36,8 +36,13 @@ export type LogFormat = {
 const columnWidth = (names: readonly string[], max: number): number =>
   names.length < 2 ? 0 : Math.min(max, Math.max(...names.map(width)));
 
+const CURSOR_COLUMNS = 1;
+
+/** Adds the gap after a column, unless the column is absent. */
+const withGap = (columns: number): number => (columns === 0 ? 0 : columns + 1);
+
 export const logFormat = (logs: LogsState, columns: number, timeZone: TimeZone): LogFormat => {
-  // A search always names the unit, also if all matches are of one.
+  // A search always names the unit, even if all matches are of one unit. The empty name forces the column.
   const names =
     logs.mode === 'search'
       ? ['', ...logs.buffer.rows.map((row) => (row.kind === 'line' ? row.line.unit : ''))]
@@ -46,9 +51,9 @@ export const logFormat = (logs: LogsState, columns: number, timeZone: TimeZone):
   const hasMillis = columns >= MILLIS_FROM_COLUMNS;
   const nodeWidth = columnWidth([...logs.sources.keys()], NODE_MAX_COLUMNS);
   const unitWidth = columnWidth(units, UNIT_MAX_COLUMNS);
-  // The cursor, then each column with the gap after it.
-  const taken = [hasMillis ? 12 : 8, nodeWidth, unitWidth].reduce((sum, one) => sum + (one && one + 1), 1);
-  const textWidth = Math.max(TEXT_MIN_COLUMNS, columns - taken);
+  const timeWidth = (hasMillis ? 'hh:mm:ss.mmm' : 'hh:mm:ss').length;
+  const prefixColumns = CURSOR_COLUMNS + withGap(timeWidth) + withGap(nodeWidth) + withGap(unitWidth);
+  const textWidth = Math.max(TEXT_MIN_COLUMNS, columns - prefixColumns);
   return { timeZone, hasMillis, nodeWidth, unitWidth, textWidth, isWrapped: logs.wrap };
 };
 
@@ -73,19 +78,21 @@ const headingAt = (logs: LogsState, index: number, { timeZone }: LogFormat): str
     const evicted = evictedOf(logs.held ?? logs.buffer);
     return evicted > 0 ? `${evicted} older lines are no longer kept` : undefined;
   }
-  const [before, row] = logRows(logs).slice(index - 1, index + 1);
-  if (before?.kind !== 'line' || row?.kind !== 'line') return undefined;
+  const [previousRow, row] = logRows(logs).slice(index - 1, index + 1);
+  if (previousRow?.kind !== 'line' || row?.kind !== 'line') return undefined;
   const day = dayOf(row.line.atMs, timeZone);
-  return day === dayOf(before.line.atMs, timeZone) ? undefined : day;
+  return day === dayOf(previousRow.line.atMs, timeZone) ? undefined : day;
 };
 
 /** The rows from `index` on, upwards or downwards, until they fill `space`. The last one may not fit. */
-const fill = (logs: LogsState, format: LogFormat, index: number, by: 1 | -1, space: number) => {
-  const all = logRows(logs);
+const collectRows = (logs: LogsState, format: LogFormat, index: number, direction: 1 | -1, space: number) => {
+  const allRows = logRows(logs);
   const rows: PageRow[] = [];
   let free = space;
-  for (let at = index, row = all[at]; row !== undefined && free > 0; at += by, row = all[at]) {
-    const heading = headingAt(logs, at, format);
+  for (let rowIndex = index; free > 0; rowIndex += direction) {
+    const row = allRows[rowIndex];
+    if (row === undefined) break;
+    const heading = headingAt(logs, rowIndex, format);
     const textRows = row.kind === 'line' && format.isWrapped ? fittedText(row.line, format).length : 1;
     rows.push({ row, heading });
     free -= heading === undefined ? textRows : textRows + 1;
@@ -101,15 +108,15 @@ type LogPage = {
 
 /** The rows up to the last visible one. At the start of the log, the rows after it fill the rest. */
 export const logPage = (logs: LogsState, format: LogFormat, height: number): LogPage => {
-  const foot = footIndex(logs);
-  const above = fill(logs, format, foot - 1, -1, height);
-  const below = fill(logs, format, foot, 1, above.free);
+  const endIndex = footIndex(logs);
+  const above = collectRows(logs, format, endIndex - 1, -1, height);
+  const below = collectRows(logs, format, endIndex, 1, above.free);
   return { rows: [...above.rows.toReversed(), ...below.rows], overhang: Math.max(0, -above.free) };
 };
 
 /** The number of whole rows on the first page: scrolling up stops there. */
 export const firstPageLength = (logs: LogsState, format: LogFormat, height: number): number => {
-  const { rows, free } = fill(logs, format, 0, 1, height);
+  const { rows, free } = collectRows(logs, format, 0, 1, height);
   // If the log is shorter than a page, the exact number does not matter.
   if (free > 0) return height;
   return free === 0 ? rows.length : Math.max(1, rows.length - 1);

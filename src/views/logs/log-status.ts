@@ -11,10 +11,10 @@ import type { AppState } from '../../state/state.ts';
 import { clockNotes, type LogNote } from '../log-words.ts';
 import { dayOf } from './log-page.ts';
 
-const NODES_NOTED = 3;
-const CUT = 'too many matches: the older ones are left out';
+const NODE_NOTES_MAX = 3;
+const TRUNCATED_NOTE = 'too many matches: the older ones are left out';
 
-const MODES: Readonly<Record<LogsState['mode'], string>> = {
+const MODE_LABELS: Readonly<Record<LogsState['mode'], string>> = {
   boot: '',
   previous: 'previous boot',
   earlier: 'journal at an earlier time',
@@ -24,34 +24,48 @@ const MODES: Readonly<Record<LogsState['mode'], string>> = {
 
 type LogFlag = { readonly text: string; readonly tone: Tone };
 
-const foundIn = ({ buffer }: LogsState): number => buffer.rows.filter(({ kind }) => kind === 'line').length;
+const lineCountOf = ({ buffer }: LogsState): number =>
+  buffer.rows.filter(({ kind }) => kind === 'line').length;
 
-const followFlag = (logs: LogsState): LogFlag => {
-  const states = [...logs.sources.values()].map(({ state }) => state);
-  const isRead = states.every((state) => state === 'read');
-  const live = states.filter((state) => state === 'live').length;
-  const newLines = newSince(logs);
-  if (logs.mode === 'search') {
-    const read = states.filter((state) => state === 'read').length;
-    if (isRead) return { text: states.length === 0 ? '' : plural(foundIn(logs), 'line'), tone: 'strong' };
-    const searching = states.filter((state) => state === 'opening').length;
-    const progress = searching > 0 ? `searching on ${searching}` : `incomplete on ${states.length - read}`;
-    const text = `${plural(foundIn(logs), 'line')}, ${progress} of ${plural(states.length, 'node')}`;
-    return { text, tone: 'degraded' };
-  }
-  if (logs.held !== undefined && !isRead) {
+/** The state of the journal reader on each node. */
+const sourceStates = ({ sources }: LogsState) => [...sources.values()].map(({ state }) => state);
+
+/** The number of matches, and the number of nodes on which the search is not complete. */
+const searchProgressFlag = (logs: LogsState): LogFlag => {
+  const states = sourceStates(logs);
+  const matches = plural(lineCountOf(logs), 'line');
+  const incompleteCount = states.filter((state) => state !== 'read').length;
+  if (incompleteCount === 0) return { text: states.length === 0 ? '' : matches, tone: 'strong' };
+  const searchingCount = states.filter((state) => state === 'opening').length;
+  const progress = searchingCount > 0 ? `searching on ${searchingCount}` : `incomplete on ${incompleteCount}`;
+  return { text: `${matches}, ${progress} of ${plural(states.length, 'node')}`, tone: 'degraded' };
+};
+
+/** Says from how many nodes new lines are streamed. */
+const followingFlag = (logs: LogsState): LogFlag => {
+  const states = sourceStates(logs);
+  const liveCount = states.filter((state) => state === 'live').length;
+  if (liveCount === 0)
+    return { text: states.includes('opening') ? 'opening' : 'not followed', tone: 'degraded' };
+  return liveCount === states.length
+    ? { text: 'following', tone: 'ok' }
+    : { text: `following ${liveCount} of ${states.length}`, tone: 'degraded' };
+};
+
+/** Says whether the log is being searched, paused, read once or followed. */
+const readingStatusFlag = (logs: LogsState): LogFlag => {
+  if (logs.mode === 'search') return searchProgressFlag(logs);
+  const states = sourceStates(logs);
+  const isComplete = states.every((state) => state === 'read');
+  if (logs.held !== undefined && !isComplete) {
+    const newLines = newSince(logs);
     return { text: newLines > 0 ? `paused, ${newLines} new` : 'paused', tone: 'degraded' };
   }
-  if (logs.mode === 'previous' || logs.mode === 'earlier') {
-    if (states.includes('opening')) return { text: 'reading', tone: 'faint' };
-    return isRead
-      ? { text: 'not following', tone: 'faint' }
-      : { text: 'could not be read', tone: 'degraded' };
-  }
-  if (live === 0) return { text: states.includes('opening') ? 'opening' : 'not followed', tone: 'degraded' };
-  return live === states.length
-    ? { text: 'following', tone: 'ok' }
-    : { text: `following ${live} of ${states.length}`, tone: 'degraded' };
+  if (logs.mode !== 'previous' && logs.mode !== 'earlier') return followingFlag(logs);
+  if (states.includes('opening')) return { text: 'reading', tone: 'faint' };
+  return isComplete
+    ? { text: 'not following', tone: 'faint' }
+    : { text: 'could not be read', tone: 'degraded' };
 };
 
 const searchText = ({ subject, search, held, buffer, priority, onlyFound }: LogsState): string => {
@@ -65,39 +79,41 @@ const searchText = ({ subject, search, held, buffer, priority, onlyFound }: Logs
 export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readonly LogFlag[] => {
   const { priority } = logs;
   const dropped = shedOf(logs.buffer);
-  const last = logRows(logs)[footIndex(logs) - 1];
-  const day = last?.kind === 'line' ? dayOf(last.line.atMs, timeZone) : '';
+  const lastVisibleRow = logRows(logs)[footIndex(logs) - 1];
+  const day = lastVisibleRow?.kind === 'line' ? dayOf(lastVisibleRow.line.atMs, timeZone) : '';
   const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
   const flags: readonly LogFlag[] = [
     { text: day === dayOf(nowMs, timeZone) ? '' : day, tone: 'strong' },
-    { text: MODES[logs.mode], tone: 'strong' },
+    { text: MODE_LABELS[logs.mode], tone: 'strong' },
     { text: level, tone: 'strong' },
     { text: searchText(logs), tone: 'strong' },
     { text: dropped === 0 ? '' : `${dropped} dropped`, tone: 'degraded' },
-    followFlag(logs),
+    readingStatusFlag(logs),
   ];
   return flags.filter(({ text }) => text !== '');
 };
 
 /** Returns notes on nodes whose log is missing, whose clock is off, or whose search results were truncated. */
 export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogNote[] => {
-  const failed = [...sources].flatMap(([about, source]): LogNote[] => {
+  const failureNotes = [...sources].flatMap(([about, source]): LogNote[] => {
     if (source.state !== 'failed') return [];
     const remedy = source.remedy === '' ? '' : `; ${source.remedy}`;
     return [{ about, words: `${source.detail}${remedy}`, tone: 'degraded' }];
   });
-  const without = subject.without.map((about): LogNote => ({ about, words: subject.why, tone: 'faint' }));
-  const skewed = [...buffer.tallies].flatMap(([about, { skewMs }]) => clockNotes(about, skewMs));
-  const cut = [...sources]
+  const noLogNotes = subject.without.map((about): LogNote => ({ about, words: subject.why, tone: 'faint' }));
+  const clockSkewNotes = [...buffer.tallies].flatMap(([about, { skewMs }]) => clockNotes(about, skewMs));
+  const truncatedNodes = [...sources]
     .filter(([, source]) => source.state === 'read' && source.isCut)
     .map(([node]) => node);
-  const about = cut.length > 1 ? plural(cut.length, 'node') : cut[0];
-  const all = [...failed, ...without, ...skewed];
-  const more = all.length - NODES_NOTED;
+  const about = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
+  const nodeNotes = [...failureNotes, ...noLogNotes, ...clockSkewNotes];
+  const omittedCount = nodeNotes.length - NODE_NOTES_MAX;
   return [
-    ...all.slice(0, more === 1 ? NODES_NOTED + 1 : NODES_NOTED),
-    ...(more > 1 ? [{ about: `+${more}`, words: 'more nodes like these', tone: 'faint' as const }] : []),
-    ...(about === undefined ? [] : [{ about, words: CUT, tone: 'degraded' as const }]),
+    ...nodeNotes.slice(0, omittedCount === 1 ? NODE_NOTES_MAX + 1 : NODE_NOTES_MAX),
+    ...(omittedCount > 1
+      ? [{ about: `+${omittedCount}`, words: 'more nodes like these', tone: 'faint' as const }]
+      : []),
+    ...(about === undefined ? [] : [{ about, words: TRUNCATED_NOTE, tone: 'degraded' as const }]),
   ];
 };
 
@@ -106,14 +122,14 @@ export const emptyText = (logs: LogsState): string => {
   if (rows.length > 0 && logRows(logs).length === 0) {
     return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }
-  const states = [...logs.sources.values()].map(({ state }) => state);
+  const states = sourceStates(logs);
   if (logs.subject.text === '')
     return 'Type a text or a regular expression. Each node searches the logs of all its units and of its kernel.';
   if (logs.mode === 'search') {
     if (states.includes('opening')) return 'The nodes are searching …';
     if (!states.includes('read')) return 'No journal was searched in full.';
-    const isWhole = !states.includes('failed') && logs.subject.without.length === 0;
-    return isWhole ? 'No line matches.' : 'No line matches on the other nodes.';
+    const isComplete = !states.includes('failed') && logs.subject.without.length === 0;
+    return isComplete ? 'No line matches.' : 'No line matches on the other nodes.';
   }
   if (states.includes('opening')) return 'Opening the journal …';
   if (states.includes('live')) return 'No lines yet.';

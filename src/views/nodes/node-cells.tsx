@@ -1,9 +1,9 @@
-/** The columns of a node's row: its state, its ssh link, a cell for each service, and what its host uses. */
+/** The columns of a node's row: its state, its ssh connection, a cell for each service, and what its host uses. */
 
 import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import type { Theme } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import type { NodeState } from '../../model/cluster.ts';
+import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { causeOf, instanceAt } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
@@ -22,34 +22,34 @@ import { createWidthBudget } from '../width-budget.ts';
 
 const NAME_MAX = 18;
 const STATE_COLUMNS = 11;
-const LINK_COLUMNS = 10;
+const SSH_COLUMNS = 10;
 /** The width of a service with the gap after it: with only its mark, with an abbreviated heading, and with a word. */
-const CELL = { mark: 2, abbreviated: 5, titled: 9, most: 14 };
+const CELL_WIDTH = { mark: 2, abbreviated: 5, titled: 9, max: 14 };
 /** Fits "100 %", and with a gap also "▾MEMORY". */
 const PERCENT_COLUMNS = 5;
 const FIGURE_COLUMNS = 8;
 const BAR_COLUMNS = 8;
 /** Fits "needs a reboot". */
-const REMARK_COLUMNS = 15;
+const NOTE_COLUMNS = 15;
 const FULL_PERCENT = 90;
 
 /** The widths follow from the terminal and the topology alone. The statements are in the order of importance. */
 const nodeWidths = (state: AppState, columns: number) => {
   const { take, grow } = createWidthBudget(columns - 2 - STATE_COLUMNS);
-  const count = Math.max(1, mainServices(state.topology).length);
+  const serviceCount = Math.max(1, mainServices(state.topology).length);
   const name = grow(
     0,
     Math.min(NAME_MAX, Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)))),
   );
   const hasFigures = shown(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
-  const hasLink = !isThisHost(state) && take(LINK_COLUMNS);
-  let cell = take(Math.max(CELL.titled, count * CELL.mark)) ? CELL.mark : 0;
-  take(REMARK_COLUMNS);
-  if (take(count * (CELL.abbreviated - CELL.mark))) cell = CELL.abbreviated;
+  const hasSsh = !isThisHost(state) && take(SSH_COLUMNS);
+  let cell = take(Math.max(CELL_WIDTH.titled, serviceCount * CELL_WIDTH.mark)) ? CELL_WIDTH.mark : 0;
+  take(NOTE_COLUMNS);
+  if (take(serviceCount * (CELL_WIDTH.abbreviated - CELL_WIDTH.mark))) cell = CELL_WIDTH.abbreviated;
   const hasUptime = hasFigures && take(FIGURE_COLUMNS);
   const bar = hasFigures && take(HOST_FIGURES.length * BAR_COLUMNS) ? BAR_COLUMNS : 0;
-  cell = grow(cell, CELL.most, count);
-  return { name, hasFigures, hasLink, hasUptime, bar, cell };
+  cell = grow(cell, CELL_WIDTH.max, serviceCount);
+  return { name, hasFigures, hasSsh, hasUptime, bar, cell };
 };
 
 /** A bar of `bar` columns and a percentage, at the right of `width` columns. Blank until the figure is measured. */
@@ -75,14 +75,14 @@ export const UsageBar = ({ percent, bar, width }: { percent?: number; bar: numbe
 const figureColumns = (state: AppState, bar: number): Columns<NodeItem> => {
   const { sort } = topFrame(state.ui);
   const width = FIGURE_COLUMNS + bar;
-  return HOST_FIGURES.map((name, at) => ({
+  return HOST_FIGURES.map((name, index) => ({
     title: (
       <Cell>
         <FigureTitle name={name} sort={sort} width={width} align="right" />
       </Cell>
     ),
     width,
-    gap: at === HOST_FIGURES.length - 1 ? 1 : 0,
+    gap: index === HOST_FIGURES.length - 1 ? 1 : 0,
     cell: ({ node }) => (
       <UsageBar
         percent={node.reachable ? hostFigures(state, node.name)[name] : undefined}
@@ -99,7 +99,7 @@ const uptimeText = (state: AppState, { name, reachable }: NodeState): string => 
 };
 
 /** The host's first fault, or the failing services where their marks lack clear headings, or a pending reboot. */
-const remarkOn = (
+const nodeNote = (
   state: AppState,
   { name: node, reachable, hostFaults: [fault] }: NodeState,
   hasTitles: boolean,
@@ -107,45 +107,78 @@ const remarkOn = (
   const { cluster } = shown(state);
   if (!reachable) return '';
   if (fault !== undefined) return hostFaultText(fault);
-  const failing = mainServices(state.topology).flatMap(({ name: service }) => {
+  const failingServices = mainServices(state.topology).flatMap(({ name: service }) => {
     const instance = instanceAt(cluster, { service, node });
     return !hasTitles && instance && causeOf(cluster, instance) ? service : [];
   });
-  return failing.join(', ') || (rebootReasonOf(state, node) ? NEEDS_REBOOT : '');
+  return failingServices.join(', ') || (rebootReasonOf(state, node) ? NEEDS_REBOOT : '');
 };
 
 const UNREACHABLE_LABELS = { booting: 'booting?', stopping: 'stopping', none: 'no reply' } as const;
 
 type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 
-export const nodeColumns = (state: AppState, columns: number, theme: Theme): Columns<NodeItem> => {
-  const { glyph, symbols } = theme;
-  const widths = nodeWidths(state, columns);
-  const { cluster, facts } = shown(state);
+/** The text of a service's cell: the instance's mark and, if there is room, its short status or its role. */
+const serviceCellText = (
+  state: AppState,
+  instance: InstanceState,
+  cellWidth: number,
+  theme: Theme,
+): string => {
+  const { cluster } = shown(state);
+  const { mark, word } = instanceCell(instance, cluster, theme, cellWidth - 1);
+  const selectionMark = state.ui.marks.has(instance.id) ? theme.symbols.mark : '';
+  // A narrow cell has room for one symbol. The last column still names a marked service that fails.
+  if (cellWidth <= CELL_WIDTH.mark) return selectionMark || mark;
+  const showsRole = cellWidth > CELL_WIDTH.titled && instance.verdict === 'ok' && instance.raft === 'leader';
+  const role = showsRole ? roleText(state.topology, instance) : '';
+  const status = isDead(cluster, instance.node) ? '' : word || role;
+  return clip(`${mark}${selectionMark} ${status}`.trimEnd(), cellWidth - 1);
+};
+
+/** Returns one column for each service. Columns that are too narrow for a name share the heading SERVICES. */
+const serviceColumns = (state: AppState, cellWidth: number, theme: Theme): Columns<NodeItem> => {
+  const { cluster } = shown(state);
   const { column: selectedService } = topFrame(state.ui);
-  const services = widths.cell > 0 ? mainServices(state.topology) : [];
-  const hasTitles = widths.cell > CELL.mark;
-  const verdictOf = (service: string, { name }: NodeState) => {
-    const instance = cluster.instances.get(instanceId(service, name));
-    return instance && shownVerdict(instance, cluster);
-  };
-  const serviceText = (service: string, { name }: NodeState): string => {
-    const instance = cluster.instances.get(instanceId(service, name));
-    if (instance === undefined) return symbols.dot;
-    const { mark, word } = instanceCell(instance, cluster, theme, widths.cell - 1);
-    const role =
-      widths.cell > CELL.titled && instance.verdict === 'ok' && instance.raft === 'leader'
-        ? roleText(state.topology, instance)
-        : '';
-    const chosen = state.ui.marks.has(instance.id) ? symbols.mark : '';
-    const text = `${mark}${chosen} ${isDead(cluster, name) ? '' : word || role}`.trimEnd();
-    // A narrow cell has room for one symbol. The remark still names a marked service that fails.
-    return hasTitles ? clip(text, widths.cell - 1) : chosen || mark;
-  };
+  const services = mainServices(state.topology);
+  const sharedHeading = (
+    <Cell tone="column" width={Math.max(CELL_WIDTH.titled, services.length * CELL_WIDTH.mark)}>
+      SERVICES
+    </Cell>
+  );
+  const headingOf = (name: string) => (
+    <Label tone={name === selectedService ? 'key' : 'column'}>
+      {cellWidth < CELL_WIDTH.titled ? name.slice(0, cellWidth - 1) : clip(name, cellWidth - 1)}
+    </Label>
+  );
+  return services.map(({ name }, index): Column<NodeItem> => {
+    const instanceOn = (node: NodeState) => cluster.instances.get(instanceId(name, node.name));
+    return {
+      title: cellWidth > CELL_WIDTH.mark ? headingOf(name) : index === 0 && sharedHeading,
+      width: cellWidth,
+      gap: 0,
+      tone: ({ node, isSelected }) => {
+        if (isSelected && name === selectedService) return 'cursor';
+        const instance = instanceOn(node);
+        return instance ? shownVerdict(instance, cluster) : 'faint';
+      },
+      cell: ({ node }) => {
+        const instance = instanceOn(node);
+        return instance ? serviceCellText(state, instance, cellWidth, theme) : theme.symbols.dot;
+      },
+    };
+  });
+};
+
+export const nodeColumns = (state: AppState, columns: number, theme: Theme): Columns<NodeItem> => {
+  const widths = nodeWidths(state, columns);
+  const { facts } = shown(state);
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
-    `${glyph(verdict)} ${reachable ? verdict : UNREACHABLE_LABELS[power ?? 'none']}`;
-  const linkOf = ({ name, link }: NodeState) =>
-    linkLabel(link, facts.pushed.get(name), facts.rights.get(name));
+    `${theme.glyph(verdict)} ${reachable ? verdict : UNREACHABLE_LABELS[power ?? 'none']}`;
+  const sshStatusOf = ({ name, link }: NodeState) => {
+    const [text, tone] = linkLabel(link, facts.pushed.get(name), facts.rights.get(name));
+    return { text, tone };
+  };
   return [
     { title: 'NODE', width: widths.name, cell: ({ node }) => node.name },
     { title: 'STATE', width: STATE_COLUMNS, gap: 0, tone: ({ node }) => node.verdict, cell: stateText },
@@ -156,36 +189,17 @@ export const nodeColumns = (state: AppState, columns: number, theme: Theme): Col
       align: 'right',
       cell: ({ node }) => uptimeText(state, node),
     },
-    widths.hasLink && {
+    widths.hasSsh && {
       title: 'SSH',
-      width: LINK_COLUMNS,
+      width: SSH_COLUMNS,
       gap: 0,
-      tone: ({ node }) => linkOf(node)[1],
-      cell: ({ node }) => linkOf(node)[0],
+      tone: ({ node }) => sshStatusOf(node).tone,
+      cell: ({ node }) => sshStatusOf(node).text,
     },
-    ...services.map(
-      ({ name }, index): Column<NodeItem> => ({
-        title: hasTitles ? (
-          <Label tone={name === selectedService ? 'key' : 'column'}>
-            {widths.cell < CELL.titled ? name.slice(0, widths.cell - 1) : clip(name, widths.cell - 1)}
-          </Label>
-        ) : (
-          index === 0 && (
-            <Cell tone="column" width={Math.max(CELL.titled, services.length * CELL.mark)}>
-              SERVICES
-            </Cell>
-          )
-        ),
-        width: widths.cell,
-        gap: 0,
-        tone: ({ node, isSelected }) =>
-          isSelected && name === selectedService ? 'cursor' : (verdictOf(name, node) ?? 'faint'),
-        cell: ({ node }) => serviceText(name, node),
-      }),
-    ),
+    ...(widths.cell > 0 ? serviceColumns(state, widths.cell, theme) : []),
     {
       tone: ({ node }) => (node.hostFaults.length > 0 ? 'down' : 'plain'),
-      cell: ({ node }) => remarkOn(state, node, widths.cell >= CELL.titled),
+      cell: ({ node }) => nodeNote(state, node, widths.cell >= CELL_WIDTH.titled),
     },
   ];
 };

@@ -1,4 +1,4 @@
-/** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
+/** The nodes view: every service on every node, and each ssh connection. Many nodes are grouped by their problems. */
 
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';

@@ -11,15 +11,15 @@ import { Cell, Highlight, Label, TextInput } from '../parts/text.tsx';
 
 /** A longer list is not needed: another letter narrows it, and the view behind the palette stays visible. */
 const LISTED_MAX = 12;
-const SHARE = 0.6;
+const HEIGHT_SHARE = 0.6;
 
 /** Joins neighbouring positions: 1, 2, 5 become [1, 3) and [5, 6). */
 const rangesOf = (positions: readonly number[]): readonly (readonly [number, number])[] => {
   const ranges: [number, number][] = [];
-  for (const at of [...new Set(positions)].toSorted((one, other) => one - other)) {
+  for (const position of [...new Set(positions)].toSorted((one, other) => one - other)) {
     const last = ranges.at(-1);
-    if (last?.[1] === at) last[1] += 1;
-    else ranges.push([at, at + 1]);
+    if (last?.[1] === position) last[1] += 1;
+    else ranges.push([position, position + 1]);
   }
   return ranges;
 };
@@ -29,12 +29,12 @@ type HitProps = { readonly hit: PaletteHit; readonly isSelected: boolean };
 const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
   const { ascii, styles } = useTheme();
   const available = item.available();
-  const isOn = available === true;
-  const matchTone = isOn ? 'key' : 'strong';
+  const isEnabled = available === true;
+  const matchTone = isEnabled ? 'key' : 'strong';
   return (
     <ListRow isSelected={isSelected}>
       <Box flexGrow={1} flexBasis={0} marginRight={1}>
-        <Label tone={isOn ? 'plain' : 'faint'}>
+        <Label tone={isEnabled ? 'plain' : 'faint'}>
           <Highlight
             ranges={rangesOf(at)}
             tone={isSelected ? 'cursor-match' : matchTone}
@@ -42,7 +42,7 @@ const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
           >
             {item.words}
           </Highlight>
-          {!isOn && `  off: ${available}`}
+          {!isEnabled && `  off: ${available}`}
         </Label>
       </Box>
       {item.kind !== '' && (
@@ -51,7 +51,7 @@ const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
         </Cell>
       )}
       {item.chord !== undefined && (
-        <Cell tone={isOn ? 'key' : 'faint'} marginRight={1}>
+        <Cell tone={isEnabled ? 'key' : 'faint'} marginRight={1}>
           {chordLabel(item.chord, ascii)}
         </Cell>
       )}
@@ -62,7 +62,7 @@ const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
 export const Palette = ({ typed }: { readonly typed: string }) => {
   const state = useAppState();
   // The rows do not depend on the number of matches, so that nothing moves while the operator types.
-  const rows = Math.min(LISTED_MAX, Math.floor(useViewport().rows * SHARE));
+  const rows = Math.min(LISTED_MAX, Math.floor(useViewport().rows * HEIGHT_SHARE));
   const hits = paletteHits(state);
   const index = paletteIndex(state);
   const top = Math.max(0, Math.min(index - Math.floor(rows / 2), hits.length - rows));

@@ -74,6 +74,8 @@ const expiryOf = ({ facts }: CheckRow): string => {
   return certificate ? formatDate(certificate.notAfterMs) : '';
 };
 
+const EXPIRY_FROM_COLUMNS = 100;
+
 export const ChecksTable = ({ scope }: ScopeProps) => {
   const state = useAppState();
   const { glyph } = useTheme();
@@ -99,7 +101,7 @@ export const ChecksTable = ({ scope }: ScopeProps) => {
       align: 'right',
       cell: ({ facts }) => (facts?.last ? formatLatency(facts.last.phases.totalMs) : ''),
     },
-    viewport.columns >= 100 &&
+    viewport.columns >= EXPIRY_FROM_COLUMNS &&
       items.some(expiryOf) && { title: 'CERT EXPIRES', width: 'fit', cell: expiryOf },
     { title: 'DETAIL', tone: ({ check }) => (check.reason ? 'plain' : 'faint'), cell: detailOf },
   ];

@@ -11,6 +11,8 @@ import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';
 
 const CAPTION = 'The latest and most frequent errors since shortly before the console opened.';
 
+const LAST_TIME_FROM_COLUMNS = 100;
+
 export const ErrorsTable = ({ scope }: ScopeProps) => {
   const state = useAppState();
   const time = { width: 'fit', tone: 'faint' } as const;
@@ -19,7 +21,7 @@ export const ErrorsTable = ({ scope }: ScopeProps) => {
     serviceColumn(scope),
     NODES_COLUMN,
     { ...time, title: 'FIRST', cell: ({ firstMs }) => logTime(state, { atMs: firstMs }) },
-    useViewport().columns >= 100 && {
+    useViewport().columns >= LAST_TIME_FROM_COLUMNS && {
       ...time,
       title: 'LAST',
       cell: ({ lastMs }) => logTime(state, { atMs: lastMs }),

@@ -44,16 +44,17 @@ type Props<Item> = {
 export const FittedTable = <Item,>({ columns, items, rows, caption }: Props<Item>) => {
   const viewport = useViewport();
   const space = (rows ?? viewport.rows) - 1;
-  const listed = items.length <= space ? items : items.slice(0, Math.max(1, space - 1));
-  const note = listed.length < items.length ? `and ${items.length - listed.length} more` : caption;
+  const visibleItems = items.length <= space ? items : items.slice(0, Math.max(1, space - 1));
+  const note =
+    visibleItems.length < items.length ? `and ${items.length - visibleItems.length} more` : caption;
   if (items.length === 0) return null;
   return (
     <Stack paddingRight={1}>
       <StaticTable
         columns={columns.map((column) => column && { gap: column.width ? 2 : 0, ...column })}
-        items={listed}
+        items={visibleItems}
       />
-      {note && listed.length < space && <Label tone="faint"> {note}</Label>}
+      {note && visibleItems.length < space && <Label tone="faint"> {note}</Label>}
     </Stack>
   );
 };

@@ -44,9 +44,9 @@ const CONTENTS: Readonly<Record<PaneTab, ComponentType<ScopeProps>>> = {
 const TWO_TABS_FROM_COLUMNS = 180;
 const SECOND_TAB_COLUMNS = 70;
 /** The candidates for the second tab. The details of a node already have its graphs. */
-const SECOND_TABS = { usual: ['details', 'graphs', 'log'], besideDetails: ['log'] } as const;
+const SECOND_TABS = { usual: ['details', 'graphs', 'log'], withDetails: ['log'] } as const;
 /** The ends of the rule, and the key at its right. */
-const AROUND_TABS = 11;
+const TAB_BAR_MARGINS = 11;
 
 /** The first tabs are left out where the open one would not be visible otherwise. */
 const visibleTabs = (tabs: readonly PaneTab[], open: PaneTab, columns: number): readonly PaneTab[] =>
@@ -63,7 +63,7 @@ const TabBar = ({ name, open }: { readonly name: string; readonly open: PaneTab 
     <Rule right={tabs.length > 1 && key && <Label tone="key">{key}</Label>}>
       <Spans>
         <Span tone="strong" gap={1} text={title} />
-        {visibleTabs(tabs, open, columns - AROUND_TABS - width(title)).map((tab) => (
+        {visibleTabs(tabs, open, columns - TAB_BAR_MARGINS - width(title)).map((tab) => (
           <Span
             key={tab}
             tone={tab === open ? 'key' : 'faint'}
@@ -90,23 +90,23 @@ const Pane = () => {
   const tabs = useSelector(paneTabsOf);
   const open = useSelector(openTabOf);
   if (open === undefined) return null;
-  const second =
+  const secondTab =
     columns >= TWO_TABS_FROM_COLUMNS &&
-    SECOND_TABS[open === 'details' ? 'besideDetails' : 'usual'].find(
+    SECOND_TABS[open === 'details' ? 'withDetails' : 'usual'].find(
       (tab) => tab !== open && tabs.includes(tab),
     );
   return (
     <Box columnGap={1}>
-      <Area columns={second ? columns - SECOND_TAB_COLUMNS - 1 : columns}>
+      <Area columns={secondTab ? columns - SECOND_TAB_COLUMNS - 1 : columns}>
         <TabBar name={name} open={open} />
         <Content tab={open} />
       </Area>
-      {second && (
+      {secondTab && (
         <Area columns={SECOND_TAB_COLUMNS}>
           <Rule>
-            <Label tone="strong">{second}</Label>
+            <Label tone="strong">{secondTab}</Label>
           </Rule>
-          <Content tab={second} />
+          <Content tab={secondTab} />
         </Area>
       )}
     </Box>
@@ -119,20 +119,25 @@ const LIST_MIN_ROWS = 4;
 /** A list gets this many rows before the pane gets any, unless the operator has chosen a tab. */
 const LIST_FIRST_ROWS = 20;
 
+/** The share of the height that a long list gets. */
+const LIST_SHARE = { usual: 0.65, withChosenTab: 0.6 };
+
 /** Shows a list that needs `listRows`, and the pane in the rows that remain. */
 export const ListWithPane = ({ listRows, children }: PropsWithChildren<{ readonly listRows: number }>) => {
   const { rows } = useViewport();
-  const isChosen = useSelector(
+  const isTabChosen = useSelector(
     ({ ui }) => topFrame(ui).tab !== undefined && (ui.dialog ?? ui.palette) === undefined,
   );
-  const limit = isChosen ? Math.floor(rows * 0.6) : Math.max(LIST_FIRST_ROWS, Math.ceil(rows * 0.65));
-  const above = Math.max(LIST_MIN_ROWS, Math.min(listRows, limit));
-  const hasPane = rows - above >= PANE_MIN_ROWS && rows < Infinity;
+  const maxListHeight = isTabChosen
+    ? Math.floor(rows * LIST_SHARE.withChosenTab)
+    : Math.max(LIST_FIRST_ROWS, Math.ceil(rows * LIST_SHARE.usual));
+  const listHeight = Math.max(LIST_MIN_ROWS, Math.min(listRows, maxListHeight));
+  const hasPane = rows - listHeight >= PANE_MIN_ROWS && rows < Infinity;
   return (
     <>
-      <Area rows={hasPane ? above : rows}>{children}</Area>
+      <Area rows={hasPane ? listHeight : rows}>{children}</Area>
       {hasPane && (
-        <Area rows={rows - above}>
+        <Area rows={rows - listHeight}>
           <Pane />
         </Area>
       )}

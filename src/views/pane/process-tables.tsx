@@ -41,7 +41,9 @@ const itemsIn = <Item extends { readonly unit: string }>(
   nodesWithVisibleProcesses(state).flatMap((node) => {
     const activity = state.activities?.get(node);
     const units = scope.instances
-      .flatMap((one) => (one.node === node && serviceByName(state.topology, one.service)) || [])
+      .flatMap(
+        (instance) => (instance.node === node && serviceByName(state.topology, instance.service)) || [],
+      )
       .flatMap((service) => unitsOf(service, state.facts.units.get(node)))
       .map(({ unit, id = unit }) => systemdName(id));
     return (typeof activity === 'object' ? listOf(activity) : [])
@@ -55,18 +57,18 @@ const clientName = ({ inventory, facts }: AppState, address: string): string => 
   if (isLoopbackAddress(address)) return 'localhost';
   const hasAddress = (node: ClusterNode): boolean =>
     node.address === address || facts.processStats.get(node.name)?.addresses?.includes(address) === true;
-  const [node, other] = inventory.nodes.filter(hasAddress);
-  return node && !other ? node.name : address;
+  const [node, secondMatch] = inventory.nodes.filter(hasAddress);
+  return node && !secondMatch ? node.name : address;
 };
 
 /** "5 from node01, 2 from 192.0.2.7". */
 const clientsText = (state: AppState, { clients }: OpenPort): string => {
   if (clients === undefined) return 'not counted';
-  const named = clients
+  const clientTexts = clients
     .slice(0, CLIENTS_NAMED)
     .map(({ address, count }) => `${count} from ${clientName(state, address)}`);
-  const more = clients.length - named.length;
-  return `${named.join(', ') || 'none'}${more > 0 ? `, and ${plural(more, 'more client')}` : ''}`;
+  const omittedCount = clients.length - clientTexts.length;
+  return `${clientTexts.join(', ') || 'none'}${omittedCount > 0 ? `, and ${plural(omittedCount, 'more client')}` : ''}`;
 };
 
 /** Says which nodes are missing from the tables. */
@@ -97,11 +99,12 @@ export const ProcessTables = ({ scope }: ScopeProps) => {
   const processes = itemsIn(state, scope, (activity) => activity.processes).toSorted(
     (a, b) => (b.cpu ?? 0) - (a.cpu ?? 0) || b.bytes - a.bytes,
   );
-  const missing = missingText(state) || (processes.length === 0 ? 'No process was found.' : '');
-  const rows = useViewport().rows - (missing ? 1 : 0);
-  const portRows =
-    ports.length && Math.min(ports.length + 1, Math.max(Math.ceil(rows / 2), rows - processes.length - 2));
-  const place: Columns<OnNode<{ readonly unit: string }>> = [
+  const missingNote = missingText(state) || (processes.length === 0 ? 'No process was found.' : '');
+  const rows = useViewport().rows - (missingNote ? 1 : 0);
+  // The ports get half of the rows, or more if the processes, their headings and a blank row need less.
+  const maxPortRows = Math.max(Math.ceil(rows / 2), rows - processes.length - 2);
+  const portRows = ports.length === 0 ? 0 : Math.min(ports.length + 1, maxPortRows);
+  const locationColumns: Columns<OnNode<{ readonly unit: string }>> = [
     nodesIn(scope.instances).length > 1 && NODE_COLUMN,
     (scope.wholeNodes.length > 0 || serviceColumn(scope)) && {
       title: 'UNIT',
@@ -111,7 +114,7 @@ export const ProcessTables = ({ scope }: ScopeProps) => {
     },
   ];
   const portColumns: Columns<OnNode<OpenPort>> = [
-    ...place,
+    ...locationColumns,
     { title: 'PORT', width: 'fit', align: 'right', cell: ({ port, protocol }) => `${port}/${protocol}` },
     {
       title: 'LISTENS ON',
@@ -123,17 +126,17 @@ export const ProcessTables = ({ scope }: ScopeProps) => {
   ];
   return (
     <>
-      {missing && (
+      {missingNote && (
         <Row paddingLeft={1}>
-          <Label tone="faint">{missing}</Label>
+          <Label tone="faint">{missingNote}</Label>
         </Row>
       )}
       <FittedTable columns={portColumns} items={ports} rows={portRows} />
       {portRows > 0 && <Box height={1} />}
       <FittedTable<OnNode<ProcessInfo>>
-        columns={[...place, ...PROCESS_COLUMNS]}
+        columns={[...locationColumns, ...PROCESS_COLUMNS]}
         items={processes}
-        rows={rows - (portRows && portRows + 1)}
+        rows={portRows === 0 ? rows : rows - portRows - 1}
       />
     </>
   );

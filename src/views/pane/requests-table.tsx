@@ -16,24 +16,26 @@ import { curve, serviceSeries, timeAxisText } from '../sparkline.ts';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';
 
-type Row = PathRow & { readonly isPart?: true };
+type Row = PathRow & { readonly isPerNode?: true };
 
 const NODES_PER_PATH = 5;
+const SERVICE_COLUMNS = 18;
+const CURVE_MIN_COLUMNS = 20;
 const CURVE_MAX_COLUMNS = 30;
 /** The width of all other columns, at most. */
-const BESIDE_CURVE = 76;
+const OTHER_COLUMNS_WIDTH = 76;
 
 /** Every path gets its total before any gets the rows of its nodes. */
 const fittedRows = (paths: ReturnType<typeof requestRows>, rows: number): readonly Row[] => {
-  let free = rows - paths.length;
+  let freeRows = rows - paths.length;
   return paths.flatMap(({ total, byNode }) => {
-    const parts = byNode.length > 1 ? byNode.slice(0, NODES_PER_PATH) : [];
-    free -= parts.length;
-    return [total, ...(free >= 0 ? parts : []).map((row): Row => ({ ...row, isPart: true }))];
+    const nodeRows = byNode.length > 1 ? byNode.slice(0, NODES_PER_PATH) : [];
+    freeRows -= nodeRows.length;
+    return [total, ...(freeRows >= 0 ? nodeRows : []).map((row): Row => ({ ...row, isPerNode: true }))];
   });
 };
 
-const tone = ({ isPart }: Row): Tone => (isPart ? 'faint' : 'plain');
+const tone = ({ isPerNode }: Row): Tone => (isPerNode ? 'faint' : 'plain');
 
 export const RequestsTable = ({ scope }: ScopeProps) => {
   const state = useAppState();
@@ -42,7 +44,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
   const samples = drawnSamples(state);
   const curveColumns = Math.min(
     CURVE_MAX_COLUMNS,
-    viewport.columns - BESIDE_CURVE - (serviceColumn(scope) ? 18 : 0),
+    viewport.columns - OTHER_COLUMNS_WIDTH - (serviceColumn(scope) ? SERVICE_COLUMNS : 0),
   );
   const curveOf = ({ service, path }: Row): string =>
     curve(
@@ -53,7 +55,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
   // The samples are those of all nodes together.
   const hasCurves =
     samples !== undefined &&
-    curveColumns >= 20 &&
+    curveColumns >= CURVE_MIN_COLUMNS &&
     ['service', 'level'].includes(refOf(scope.subject)?.kind ?? '');
   const figure = { width: 6, align: 'right', tone } as const;
   const columns: Columns<Row> = [
@@ -62,7 +64,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
       title: 'PATH',
       width: 'fit',
       maxWidth: 22,
-      cell: ({ path, isPart }) => (isPart ? '' : path || 'other paths'),
+      cell: ({ path, isPerNode }) => (isPerNode ? '' : path || 'other paths'),
     },
     { ...NODES_COLUMN, tone },
     {
@@ -85,7 +87,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
     hasCurves && {
       title: `REQ/S, ${timeAxisText(samples.length).toUpperCase()}`,
       tone: 'ok',
-      cell: (row) => (row.isPart ? '' : curveOf(row)),
+      cell: (row) => (row.isPerNode ? '' : curveOf(row)),
     },
   ];
   const items = fittedRows(requestRows(state, scope), viewport.rows - 2);

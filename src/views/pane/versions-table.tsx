@@ -12,8 +12,8 @@ import type { Columns } from '../parts/data-table.tsx';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';
 
-/** `pending` is empty if nothing was found, and `remark` then says what could not be compared. */
-type Row = Record<'service' | 'name' | 'version' | 'pending' | 'remark', string> & {
+/** `pending` is empty if nothing was found, and `note` then says what could not be compared. */
+type Row = Record<'service' | 'name' | 'version' | 'pending' | 'note', string> & {
   readonly nodes: readonly NodeName[];
 };
 
@@ -32,9 +32,9 @@ const serviceRows = (state: AppState, instance: InstanceState): readonly Row[] =
     ...common,
     ...(unit.package ?? { name: 'none found', version: '' }),
     pending: pendingText(unit),
-    remark: unit.isPartial ? 'none seen, but not all files could be compared' : 'none',
+    note: unit.isPartial ? 'none seen, but not all files could be compared' : 'none',
   }));
-  return rows.length > 0 ? rows : [{ ...common, name: '', version: '', pending: '', remark: 'not read' }];
+  return rows.length > 0 ? rows : [{ ...common, name: '', version: '', pending: '', note: 'not read' }];
 };
 
 const kernelRow = (state: AppState, node: NodeName): Row => {
@@ -46,19 +46,19 @@ const kernelRow = (state: AppState, node: NodeName): Row => {
     version,
     nodes: [node],
     pending: reason ? `${NEEDS_REBOOT}: ${reason}` : '',
-    remark: version ? 'none' : 'not read',
+    note: version ? 'none' : 'not read',
   };
 };
 
 /** Nodes with the same version and the same pending change share a row. */
 export const VersionsTable = ({ scope }: ScopeProps) => {
   const state = useAppState();
-  const all = [
+  const rowsPerNode = [
     ...scope.wholeNodes.map((node) => kernelRow(state, node)),
     ...scope.instances.flatMap((one) => serviceRows(state, one)),
   ];
-  const items = groupsOf(all, ({ nodes: _, ...rest }) => JSON.stringify(rest))
-    .map((same) => ({ ...same[0], nodes: [...new Set(same.flatMap(({ nodes }) => nodes))] }))
+  const items = groupsOf(rowsPerNode, ({ nodes: _, ...fields }) => JSON.stringify(fields))
+    .map((group) => ({ ...group[0], nodes: [...new Set(group.flatMap(({ nodes }) => nodes))] }))
     .toSorted((one, other) => Number(one.pending === '') - Number(other.pending === ''));
   const maxWidth = Math.floor(useViewport().columns / (serviceColumn(scope) ? 6 : 4));
   const columns: Columns<Row> = [
@@ -69,7 +69,7 @@ export const VersionsTable = ({ scope }: ScopeProps) => {
     {
       title: 'CHANGES SINCE ITS START',
       tone: ({ pending }) => (pending ? 'degraded' : 'faint'),
-      cell: ({ pending, remark }) => pending || remark,
+      cell: ({ pending, note }) => pending || note,
     },
   ];
   return <FittedTable columns={columns} items={items} caption={CAPTION} />;

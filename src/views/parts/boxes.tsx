@@ -32,15 +32,15 @@ export const Area = ({ children, ...size }: PropsWithChildren<Partial<Size>>) =>
 /** Like `Area`, but takes the space that its neighbours leave. Measuring that space costs another frame. */
 export const Region = ({ children, ...box }: Props) => {
   const [ref, size] = useSize();
-  const isEndless = useViewport().rows === Infinity;
-  const [columns = 0, rows = 0] = [size?.columns, isEndless ? Infinity : size?.rows];
+  const hasUnlimitedHeight = useViewport().rows === Infinity;
+  const [columns = 0, rows = 0] = [size?.columns, hasUnlimitedHeight ? Infinity : size?.rows];
   const viewport = useMemo(() => ({ columns, rows }), [columns, rows]);
   return (
     <Box
       ref={ref}
       flexDirection="column"
       flexGrow={1}
-      flexBasis={isEndless ? undefined : 0}
+      flexBasis={hasUnlimitedHeight ? undefined : 0}
       overflow="hidden"
       {...box}
     >

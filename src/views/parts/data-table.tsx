@@ -30,18 +30,24 @@ const textWidth = (content: ReactNode): number => (typeof content === 'string' ?
 const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): readonly SizedColumn<Item>[] =>
   columns
     .filter((column) => column !== false)
-    .map((column, index, all) => {
-      const { title, cell, minWidth = 0, maxWidth = Infinity, gap = index < all.length - 1 ? 1 : 0 } = column;
+    .map((column, index, visibleColumns) => {
+      const {
+        title,
+        cell,
+        minWidth = 0,
+        maxWidth = Infinity,
+        gap = index < visibleColumns.length - 1 ? 1 : 0,
+      } = column;
       if (column.width !== 'fit') return { ...column, gap, width: column.width };
-      const least = Math.max(minWidth, textWidth(title));
-      const widest = items.reduce((most, item) => Math.max(most, textWidth(cell(item))), least);
+      const initialWidth = Math.max(minWidth, textWidth(title));
+      const widest = items.reduce((max, item) => Math.max(max, textWidth(cell(item))), initialWidth);
       return { ...column, gap, width: Math.min(maxWidth, widest) };
     });
 
 /** Merges adjacent text cells into one Ink node, up to a column of flexible width. */
 const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): readonly ReactNode[] => {
   const contents = columns.map(({ cell }) => cell(item));
-  const spans: ReactNode[] = [];
+  let pendingSpans: ReactNode[] = [];
   return [...columns.entries()].map(([key, { width, minWidth, gap, align, tone }]) => {
     const content = contents[key];
     const isText = typeof content === 'string';
@@ -52,14 +58,16 @@ const drawCells = <Item,>(columns: readonly SizedColumn<Item>[], item: Item): re
       gap: joinsNext ? gap : 0,
       tone: typeof tone === 'function' ? tone(item) : tone,
     };
-    if (isText) spans.push(<Span key={key} {...props} text={content} />);
+    if (isText) pendingSpans.push(<Span key={key} {...props} text={content} />);
+    if (joinsNext) return false;
+    // Spans pad their text, so only a box of elements needs a fixed width.
     const size = width === undefined ? { flexGrow: 1, flexBasis: 0, minWidth } : !isText && { width };
+    const children = isText ? <Spans>{pendingSpans}</Spans> : content;
+    pendingSpans = [];
     return (
-      !joinsNext && (
-        <Row key={key} {...size} marginRight={gap}>
-          {isText ? <Spans>{spans.splice(0)}</Spans> : content}
-        </Row>
-      )
+      <Row key={key} {...size} marginRight={gap}>
+        {children}
+      </Row>
     );
   });
 };
@@ -70,7 +78,7 @@ type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: 
 export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) => (
   <Row paddingLeft={indent}>
     {drawCells(
-      sizeColumns(columns, []).map((one) => ({ ...one, tone: 'column', cell: () => one.title })),
+      sizeColumns(columns, []).map((column) => ({ ...column, tone: 'column', cell: () => column.title })),
       null,
     )}
   </Row>
@@ -91,11 +99,11 @@ export const DataTable = <Item,>({
   children,
   ...list
 }: TableProps<Item> & Omit<ListProps<Item>, 'children'> & { readonly children?: ReactNode }) => {
-  const sized = sizeColumns(columns, list.items);
+  const sizedColumns = sizeColumns(columns, list.items);
   return (
     <>
-      {hasTitles(columns) && <Headings columns={sized} />}
-      {list.items.length === 0 ? children : <List {...list}>{(item) => drawCells(sized, item)}</List>}
+      {hasTitles(columns) && <Headings columns={sizedColumns} />}
+      {list.items.length === 0 ? children : <List {...list}>{(item) => drawCells(sizedColumns, item)}</List>}
     </>
   );
 };
@@ -107,13 +115,13 @@ export const StaticTable = <Item,>({
   hasHeadings = hasTitles(columns),
   indent = 1,
 }: TableProps<Item> & HeadingsProps<Item> & { readonly hasHeadings?: boolean }) => {
-  const sized = sizeColumns(columns, items);
+  const sizedColumns = sizeColumns(columns, items);
   return (
     <>
-      {hasHeadings && <Headings columns={sized} indent={indent} />}
-      {[...items.entries()].map(([place, item]) => (
-        <Row key={place} paddingLeft={indent}>
-          {drawCells(sized, item)}
+      {hasHeadings && <Headings columns={sizedColumns} indent={indent} />}
+      {[...items.entries()].map(([index, item]) => (
+        <Row key={index} paddingLeft={indent}>
+          {drawCells(sizedColumns, item)}
         </Row>
       ))}
     </>

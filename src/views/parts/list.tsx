@@ -52,17 +52,18 @@ const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
 
 const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListProps<Item>) => {
   const { rows } = useViewport();
-  const selected = useSelector(selectedRow, 'cursor');
+  const selectedId = useSelector(selectedRow, 'cursor');
   const scroll = useSelector(({ ui }) => topFrame(ui).scroll, 'cursor');
-  const index = items.findIndex((item) => idOf(item) === selected);
-  const scrolled = follow(scroll, index < 0 && isKept ? items.findIndex(isKept) : index, rows, items.length);
-  const above = items[scrolled - 1];
-  const top =
-    above !== undefined && isHeading?.(above) && index < scrolled + rows - 1 ? scrolled - 1 : scrolled;
+  const index = items.findIndex((item) => idOf(item) === selectedId);
+  const focusIndex = index < 0 && isKept ? items.findIndex(isKept) : index;
+  const firstIndex = follow(scroll, focusIndex, rows, items.length);
+  const itemAbove = items[firstIndex - 1];
+  const canScrollUp = index < firstIndex + rows - 1;
+  const top = itemAbove !== undefined && isHeading?.(itemAbove) && canScrollUp ? firstIndex - 1 : firstIndex;
   return items
     .slice(top, top + rows)
-    .map((item, at) => (
-      <ItemRow key={idOf(item)} item={item} isSelected={top + at === index} cells={children} />
+    .map((item, offset) => (
+      <ItemRow key={idOf(item)} item={item} isSelected={top + offset === index} cells={children} />
     ));
 };
 

@@ -25,31 +25,36 @@ export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ?
 /** A title that stays, and lines that scroll below it. It fills its viewport. */
 export const Page = ({ title, children }: PropsWithChildren<{ readonly title: ReactNode }>) => {
   const isPreview = useIsPreview();
-  const space = useViewport().rows - 1;
+  const visibleRows = useViewport().rows - 1;
   const scroll = useSelector(({ ui }) => (isPreview ? 0 : topFrame(ui).scroll), 'cursor');
   const [ref, size] = useSize();
-  const length = size?.rows ?? 0;
-  const hidden = space > 0 ? Math.max(0, length - space) : 0;
-  usePageLength(isPreview || size === undefined ? undefined : hidden);
-  const top = Math.min(scroll, hidden);
+  const contentRows = size?.rows ?? 0;
+  const hiddenRows = visibleRows > 0 ? Math.max(0, contentRows - visibleRows) : 0;
+  usePageLength(isPreview || size === undefined ? undefined : hiddenRows);
+  const top = Math.min(scroll, hiddenRows);
   return (
     <>
       <Row paddingLeft={1}>
         {title}
         <Spacer />
-        {hidden > 0 && !isPreview && (
-          <Cell tone="faint" marginX={1}>{`${top + 1}–${top + space} of ${length}`}</Cell>
+        {hiddenRows > 0 && !isPreview && (
+          <Cell tone="faint" marginX={1}>{`${top + 1}–${top + visibleRows} of ${contentRows}`}</Cell>
         )}
       </Row>
       <Box flexDirection="column" flexGrow={1} overflowY="hidden" contentOffsetY={top}>
-        {/* Out of the flow, its height is that of its lines, however few rows there are. */}
-        <Stack ref={ref} position={space === Infinity ? 'relative' : 'absolute'} width="100%" paddingX={1}>
+        {/* With an absolute position, the box is as high as its content, even if the viewport is lower. */}
+        <Stack
+          ref={ref}
+          position={visibleRows === Infinity ? 'relative' : 'absolute'}
+          width="100%"
+          paddingX={1}
+        >
           {children}
         </Stack>
       </Box>
-      {hidden > 0 && isPreview && (
+      {hiddenRows > 0 && isPreview && (
         <Row paddingLeft={2}>
-          <KeyHint command="open">{`shows ${hidden + 1} more lines`}</KeyHint>
+          <KeyHint command="open">{`shows ${hiddenRows + 1} more lines`}</KeyHint>
         </Row>
       )}
     </>

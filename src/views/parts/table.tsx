@@ -14,7 +14,7 @@ const WidthsContext = createContext<readonly number[]>([]);
 
 type ValueProps = PropsWithChildren<{ readonly column?: number; readonly tone?: Tone }>;
 
-/** ink-table pads by the length of a string, which is wrong for wide characters: a box takes the place of its blanks. */
+/** ink-table pads by string length, which is wrong for wide characters. This strips its padding, and uses a box. */
 const Value = ({ column = 0, tone, children }: ValueProps) => {
   const columns = use(WidthsContext)[column];
   const text = String(children).slice(1).trimEnd();

@@ -1,4 +1,7 @@
-/** Text in the tones of the theme: on one line, in a column, wrapped, with marked parts, or as it is typed. */
+/**
+ * Components for text: on one line, in a column, wrapped, with highlighted parts, or as an input. A tone is a named
+ * style of the theme, such as `faint` or `down`.
+ */
 import chalk, { type ChalkInstance, type ForegroundColorName } from 'chalk';
 import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
 import { Fragment, memo, type PropsWithChildren, type ReactNode } from 'react';
@@ -29,24 +32,30 @@ export const Cell = memo(({ tone, wrap, align, children, ...box }: CellProps) =>
 // Disable chalk's own detection of colour support. The theme only uses colours that the terminal has.
 chalk.level = 3;
 
-const penOf = ({ color, backgroundColor: ground, dimColor, ...rest }: TextStyle): ChalkInstance => {
+const chalkFor = ({
+  color,
+  backgroundColor: background,
+  dimColor,
+  ...attributes
+}: TextStyle): ChalkInstance => {
   const indexOf = (ansi256: string): number => Number(ansi256.slice('ansi256('.length, -1));
-  let pen = dimColor ? chalk.dim : chalk;
-  if (color?.startsWith('ansi256')) pen = pen.ansi256(indexOf(color));
-  else if (color) pen = color.startsWith('#') ? pen.hex(color) : pen[color as ForegroundColorName];
-  if (ground) pen = ground.startsWith('#') ? pen.bgHex(ground) : pen.bgAnsi256(indexOf(ground));
+  let styler = dimColor ? chalk.dim : chalk;
+  if (color?.startsWith('ansi256')) styler = styler.ansi256(indexOf(color));
+  else if (color) styler = color.startsWith('#') ? styler.hex(color) : styler[color as ForegroundColorName];
+  if (background)
+    styler = background.startsWith('#') ? styler.bgHex(background) : styler.bgAnsi256(indexOf(background));
   return (['bold', 'underline', 'inverse'] as const).reduce(
-    (now, name) => (rest[name] ? now[name] : now),
-    pen,
+    (styled, name) => (attributes[name] ? styled[name] : styled),
+    styler,
   );
 };
 
-const pens = new WeakMap<TextStyle, ChalkInstance>();
+const stylerCache = new WeakMap<TextStyle, ChalkInstance>();
 
 const paint = (text: string, style: TextStyle): string => {
-  const pen = pens.get(style) ?? penOf(style);
-  pens.set(style, pen);
-  return pen(text);
+  const styler = stylerCache.get(style) ?? chalkFor(style);
+  stylerCache.set(style, styler);
+  return styler(text);
 };
 
 export type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
@@ -58,20 +67,21 @@ export type SpanProps = Pick<CellProps, 'tone' | 'align'> & {
 };
 
 /** Styled text that renders to a plain string. It creates no Ink node, because Ink visits every node in each frame. */
-export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: whole = '' }: SpanProps) => {
+export const Span = ({ tone = 'plain', width: columns, align, gap = 0, text: fullText = '' }: SpanProps) => {
   const { styles } = useTheme();
-  const text = columns === undefined ? whole : clip(whole, columns);
-  const free = columns === undefined ? 0 : Math.max(0, columns - width(text));
-  const [own, { plain }] = [styles[tone], styles];
-  const before = ' '.repeat(align === 'right' ? free : 0);
-  const after = ' '.repeat(free - before.length + gap);
+  const text = columns === undefined ? fullText : clip(fullText, columns);
+  const padding = columns === undefined ? 0 : Math.max(0, columns - width(text));
+  const style = styles[tone];
+  const { plain } = styles;
+  const leftPadding = ' '.repeat(align === 'right' ? padding : 0);
+  const rightPadding = ' '.repeat(padding - leftPadding.length + gap);
   // Ink parses all escape codes in each frame, so padding is styled separately only if the tone would show on it.
   const showsOnBlanks = (['backgroundColor', 'inverse', 'underline'] as const).some(
-    (key) => own[key] !== plain[key],
+    (key) => style[key] !== plain[key],
   );
   return showsOnBlanks
-    ? paint(before, plain) + paint(text, own) + paint(after, plain)
-    : paint(before + text + after, text === '' ? plain : own);
+    ? paint(leftPadding, plain) + paint(text, style) + paint(rightPadding, plain)
+    : paint(leftPadding + text + rightPadding, text === '' ? plain : style);
 };
 
 /** One line of spans and nothing else, cut where its box ends. Unlike a label, it adds no tone to theirs. */
@@ -81,15 +91,15 @@ const NO_BREAK = '\u00a0';
 /** The blank between a number and its unit. */
 const BEFORE_UNIT = /(?<=\d) (?=(?:ms|s|min|h|d)(?![\p{L}\d]))/gu;
 /** Ink carries the blank at which it has wrapped a full line over to the next one. */
-const CARRIED = /^((?:\u001b\[[\d;]*m)*) /u;
+const LEADING_BLANK = /^((?:\u001b\[[\d;]*m)*) /u;
 
-const tidied = (line: string, index: number): string =>
-  (index === 0 ? line : line.replace(CARRIED, '$1')).replaceAll(NO_BREAK, ' ');
+const cleanWrappedLine = (line: string, index: number): string =>
+  (index === 0 ? line : line.replace(LEADING_BLANK, '$1')).replaceAll(NO_BREAK, ' ');
 
 /** Text that wraps at blanks, but not between a number and its unit. It may hold labels in other tones. */
 export const Paragraph = memo(({ tone, children, ...box }: Omit<LabelProps, 'wrap'> & BoxProps) => (
   <Box {...box}>
-    <Transform transform={tidied}>
+    <Transform transform={cleanWrappedLine}>
       <Label tone={tone}>
         {typeof children === 'string' ? children.replace(BEFORE_UNIT, NO_BREAK) : children}
       </Label>

@@ -14,7 +14,8 @@ export type Screen = {
 };
 
 /** The width of a picture in columns, for a page and for a phone. */
-export const [WIDE, NARROW] = [100, 40];
+export const WIDE = 100;
+export const NARROW = 40;
 
 const { 'colour-blind': dark, light } = PALETTES;
 
@@ -27,7 +28,7 @@ const screenHtml = ({ lines, narrow, spoken }: Screen): string =>
   `<div role="img" aria-label="${escapeMarkup(withPauses(spoken))}"><div class="broad">${toSvg(lines)}</div><div class="narrow">${toSvg(narrow)}</div></div>`;
 
 /** Each colour of a picture with its replacement for printing, because a dark background takes a lot of ink. */
-const PAPER: readonly (readonly [string | undefined, string | undefined])[] = [
+const PRINT_COLORS: readonly (readonly [string | undefined, string | undefined])[] = [
   [BACKGROUND, '#fff'],
   [FOREGROUND, '#000'],
   [dark.muted?.[0], light.muted?.[0]],
@@ -36,7 +37,7 @@ const PAPER: readonly (readonly [string | undefined, string | undefined])[] = [
   ),
 ];
 
-const PAPER_STYLE = `svg{border:1px solid #999}${PAPER.map(([screen, paper]) => `svg [fill="${screen}"]{fill:${paper}}`).join('')}`;
+const PRINT_STYLE = `svg{border:1px solid #999}${PRINT_COLORS.map(([screen, paper]) => `svg [fill="${screen}"]{fill:${paper}}`).join('')}`;
 
 export type Block =
   | { readonly kind: 'heading'; readonly level: 1 | 2 | 3; readonly text: string }
@@ -59,7 +60,7 @@ export const table = (head: readonly string[], rows: readonly (readonly string[]
   rows.length === 0 ? [] : [{ kind: 'table', head, rows }];
 
 /** The code block is indented and not fenced, because text from a node could close a fence. */
-const indented = (lines: Screen['lines']): string =>
+const indentedCodeBlock = (lines: Screen['lines']): string =>
   lines
     .map((line) => `    ${line.map(({ text }) => text).join('')}`.trimEnd())
     .join('\n')
@@ -79,14 +80,14 @@ const markdownBlock = (block: Block): string => {
         .map((row) => `| ${row.join(' | ')} |`)
         .join('\n');
     case 'screen':
-      return `${markdownText(block.title)}\n\n${indented(block.screen.lines)}`;
+      return `${markdownText(block.title)}\n\n${indentedCodeBlock(block.screen.lines)}`;
   }
 };
 
 export const toMarkdown = (blocks: readonly Block[]): string => `${blocks.map(markdownBlock).join('\n\n')}\n`;
 
 /** Lets a narrow column end a line within "chainfire@node02", but not within "5 min". */
-const breakable = (html: string): string =>
+const withBreakHints = (html: string): string =>
   html.replaceAll('@', '<wbr>@').replace(/(?<=\d) (?=(?:ms|s|min|h)\b)/gu, '&nbsp;');
 
 /** On a phone, a table with more columns shows each cell on its own line, with its heading. */
@@ -97,7 +98,7 @@ const tableHtml = ({ head, rows }: Extract<Block, { kind: 'table' }>): string =>
     row
       .map(
         (text, index) =>
-          `<td data-head="${escapeMarkup(head[index] ?? '')}">${breakable(escapeMarkup(text))}</td>`,
+          `<td data-head="${escapeMarkup(head[index] ?? '')}">${withBreakHints(escapeMarkup(text))}</td>`,
       )
       .join('');
   return [
@@ -130,7 +131,7 @@ figure{margin:1.5rem 0}figcaption{margin-bottom:.5rem}svg{display:block;box-sizi
 .wide td{display:block;padding:0;border:0}.wide td:empty{display:none}.wide td:last-child{padding-bottom:.6rem;margin-bottom:.6rem;border-bottom:1px solid #888}
 .wide td::before{content:attr(data-head) ": ";font-weight:bold}}
 @media print{body{margin:0;padding:0;max-width:none}h1,h2,h3,figcaption{break-after:avoid}tr,figure{break-inside:avoid}
-${PAPER_STYLE}}`;
+${PRINT_STYLE}}`;
 
 /** Returns a self-contained page without scripts. */
 export const toHtml = (title: string, blocks: readonly Block[]): string =>

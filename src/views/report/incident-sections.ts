@@ -42,22 +42,22 @@ export const lengthText = (periods: readonly TrackedPeriod[]): string =>
 
 const summarySection = (incident: Incident, clock: Clock): readonly Block[] => {
   const { fromMs, toMs, isOpen, healthyMs, worst, faults, acts } = incident;
-  const [main] = faults;
-  const firstAct = acts.find(({ atMs, partOf }) => atMs >= fromMs && partOf === undefined);
-  const after = (atMs: number): string => `${clock(atMs)}, after ${durationText(atMs - fromMs)}`;
+  const [mainFault] = faults;
+  const firstAction = acts.find(({ atMs, partOf }) => atMs >= fromMs && partOf === undefined);
+  const milestoneTime = (atMs: number): string => `${clock(atMs)}, after ${durationText(atMs - fromMs)}`;
   const end = isOpen ? `and had not ended at ${clock(toMs)}` : `to ${clock(toMs)}`;
   return [
     heading(2, worst.sentence),
     ...(worst.users ? [paragraph(`Impact at the worst moment: ${worst.users}`)] : []),
     paragraph(`The incident lasted ${lengthText([incident])}, from ${clock(fromMs)} ${end}.`),
-    ...(main?.isOlder
+    ...(mainFault?.isOlder
       ? [paragraph('The fault is older than the recording, so all durations are lower bounds.')]
       : []),
     ...table(
       ['milestone', 'time'],
       [
-        ['First known action', firstAct ? after(firstAct.atMs) : 'none'],
-        ['Cluster healthy again', healthyMs === undefined ? 'not recorded' : after(healthyMs)],
+        ['First known action', firstAction ? milestoneTime(firstAction.atMs) : 'none'],
+        ['Cluster healthy again', healthyMs === undefined ? 'not recorded' : milestoneTime(healthyMs)],
       ],
     ),
     { kind: 'screen', title: 'Overview', screen: timelineOf(incident, clock) },
@@ -110,29 +110,35 @@ const onsetText = ({ onset }: Fault, clock: Clock): string => {
   return from === to ? `at ${from}` : `between ${from} and ${to}`;
 };
 
-const actText = ({ what, who }: Act): string => (who === '' ? what : `${what}, by ${who}`);
+const actionText = ({ what, who }: Act): string => (who === '' ? what : `${what}, by ${who}`);
 
 const causeSection = ({ incident, evidence }: IncidentReport, clock: Clock): readonly Block[] => {
-  const [main, ...others] = incident.faults;
-  if (main === undefined) return [paragraph('No cause was found.')];
-  const { onset, nodes } = main;
-  const affected = shortList(byService(main.affected), NAMES_MAX);
-  const effect = main.hidesInstances
+  const [mainFault, ...otherFaults] = incident.faults;
+  if (mainFault === undefined) return [paragraph('No cause was found.')];
+  const { onset, nodes } = mainFault;
+  const affected = shortList(byService(mainFault.affected), NAMES_MAX);
+  const effect = mainFault.hidesInstances
     ? `The state of ${affected} was unknown.`
     : `The fault also affected ${affected}.`;
-  const suspects = incident.acts.filter(
-    (act) =>
-      onset && !act.partOf && nodes.some((node) => ranOn(act, node, onset.fromMs - SPREAD_MS, onset.toMs)),
+  const precedingActions = incident.acts.filter(
+    (action) =>
+      onset &&
+      !action.partOf &&
+      nodes.some((node) => ranOn(action, node, onset.fromMs - SPREAD_MS, onset.toMs)),
   );
-  const chain = evidence.length < 2 ? [] : evidence.map((link) => [evidenceName(link), link.words]);
-  const otherRows = others.map((fault) => [
+  const chain = evidence.length < 2 ? [] : evidence.map((step) => [evidenceName(step), step.words]);
+  const otherRows = otherFaults.map((fault) => [
     onsetText(fault, clock),
     [fault.summary, ...detailsOf(fault)].join(' '),
   ]);
   return [
-    paragraph(`${main.summary} The fault began ${onsetText(main, clock)}. ${affected && effect}`.trimEnd()),
-    ...suspects.map((act) => paragraph(`Action on the same node just before: ${actText(act)}.`)),
-    ...detailsOf(main).map(paragraph),
+    paragraph(
+      `${mainFault.summary} The fault began ${onsetText(mainFault, clock)}. ${affected && effect}`.trimEnd(),
+    ),
+    ...precedingActions.map((action) =>
+      paragraph(`Action on the same node just before: ${actionText(action)}.`),
+    ),
+    ...detailsOf(mainFault).map(paragraph),
     ...table(['from symptom to cause', 'observation'], chain),
     ...table(['began', 'other fault'], otherRows),
   ];
@@ -147,16 +153,16 @@ const changesSection = ({ changes, changeSources, fromMs }: Incident, clock: Clo
     shortList(sources.map(({ node }) => node).toSorted(), NAMES_MAX);
   const withoutJournal = names(changeSources.filter(({ hasJournal }) => !hasJournal));
   const countBefore = changes.filter(({ atMs }) => atMs < fromMs).length;
-  const listed = changes.slice(Math.max(0, countBefore - CHANGES_MAX), countBefore + CHANGES_MAX);
+  const listedChanges = changes.slice(Math.max(0, countBefore - CHANGES_MAX), countBefore + CHANGES_MAX);
   const sentences = [
     `${names(changeSources)} reported ${changes.length === 0 ? 'no' : 'these'} changes,`,
     `starting ${CHANGES_BEFORE_MS / 60_000} minutes before the fault.`,
     withoutJournal &&
       `The journal of ${withoutJournal} was unreadable, so boots, reloads and sudo are missing.`,
-    listed.length < changes.length &&
-      `${changes.length - listed.length} earlier or later changes are omitted.`,
+    listedChanges.length < changes.length &&
+      `${changes.length - listedChanges.length} earlier or later changes are omitted.`,
   ];
-  const rows = listed.map((change) => [clock(change.atMs), change.node, changeText(change)]);
+  const rows = listedChanges.map((change) => [clock(change.atMs), change.node, changeText(change)]);
   return [paragraph(sentences.filter(Boolean).join(' ')), ...table(['time', 'node', 'change'], rows)];
 };
 
@@ -179,7 +185,7 @@ const headlineEntries = ({ headlines, worst }: Incident, clock: Clock): readonly
     .filter(
       (period) => period.isOpen || period.sentence === worst.sentence || totalMs([period]) >= TRANSIENT_MS,
     )
-    .filter(({ sentence }, index, kept) => sentence !== kept[index - 1]?.sentence);
+    .filter(({ sentence }, index, periods) => sentence !== periods[index - 1]?.sentence);
   return [...Map.groupBy(changes, ({ sentence }) => sentence)].flatMap(([sentence, periods]) => {
     if (periods.length <= REPEATS_MAX) return periods.map(({ fromMs }) => ({ atMs: fromMs, text: sentence }));
     const { fromMs, toMs } = enclosingPeriod(periods);
@@ -195,9 +201,10 @@ const timelineSection = (incident: Incident, clock: Clock): readonly Block[] => 
     if (!isOpen)
       entries.push({ atMs: toMs, text: `${recovery ? RECOVERY_TEXTS[recovery] : 'Resolved'}: ${summary}` });
   }
-  for (const act of acts.filter(({ partOf }) => partOf === undefined)) {
-    entries.push({ atMs: act.atMs, text: `Action: ${actText(act)}` });
-    if (act.end) entries.push({ atMs: act.end.atMs, text: `Result of ${act.what}: ${act.end.outcome}` });
+  for (const action of acts.filter(({ partOf }) => partOf === undefined)) {
+    entries.push({ atMs: action.atMs, text: `Action: ${actionText(action)}` });
+    if (action.end)
+      entries.push({ atMs: action.end.atMs, text: `Result of ${action.what}: ${action.end.outcome}` });
   }
   for (const [index, { isOpen, toMs }] of headlines.entries()) {
     const next = headlines[index + 1];

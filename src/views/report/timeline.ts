@@ -41,10 +41,10 @@ const lanesOf = ({ headlines, services, changes, acts }: Incident, axis: Period)
     parts: periods.map((period) => ({ ...period, mark: period.verdict })),
   });
   const point = (atMs: number, mark: Mark) => ({ fromMs: atMs, toMs: atMs, mark });
-  const unhealthy = [...Map.groupBy(services, ({ name }) => name)].filter(([, periods]) =>
+  const unhealthyServices = [...Map.groupBy(services, ({ name }) => name)].filter(([, periods]) =>
     periods.some(({ verdict }) => verdict !== 'ok' && verdict !== 'unknown'),
   );
-  const omitted = unhealthy.length - SERVICES_MAX;
+  const omittedCount = unhealthyServices.length - SERVICES_MAX;
   const pointLanes = [
     {
       name: 'changes',
@@ -54,49 +54,69 @@ const lanesOf = ({ headlines, services, changes, acts }: Incident, axis: Period)
   ];
   return [
     verdictLane('cluster', headlines),
-    ...unhealthy.slice(0, SERVICES_MAX).map(([name, periods]) => verdictLane(name, periods)),
-    ...(omitted > 0 ? [{ name: `+${omitted} more`, parts: [] }] : []),
+    ...unhealthyServices.slice(0, SERVICES_MAX).map(([name, periods]) => verdictLane(name, periods)),
+    ...(omittedCount > 0 ? [{ name: `+${omittedCount} more`, parts: [] }] : []),
     ...pointLanes.filter(({ parts }) => parts.length > 0),
   ];
 };
 
-/** Returns the lines of the chart: the lanes, the time axis and the legend. */
-const draw = (lanes: readonly Lane[], axis: Period, clock: Clock, columns: number): Screen['lines'] => {
-  const indent = Math.min(NAME_COLUMNS, Math.max(...lanes.map(({ name }) => width(name)))) + 1;
-  const cellCount = columns - indent;
-  const cellMs = Math.max(1, axis.toMs - axis.fromMs) / cellCount;
+const msPerCell = ({ fromMs, toMs }: Period, cellCount: number): number =>
+  Math.max(1, toMs - fromMs) / cellCount;
+
+/** Divides the axis into `cellCount` cells, and returns the lane's mark for each; undefined for an empty cell. */
+const cellsOf = ({ parts }: Lane, axis: Period, cellCount: number): readonly (Mark | undefined)[] => {
+  const cellMs = msPerCell(axis, cellCount);
   const cellAt = (atMs: number): number =>
     Math.max(0, Math.min(cellCount - 1, Math.floor((atMs - axis.fromMs) / cellMs)));
-  const usedMarks = new Set<Mark | undefined>();
-  const rows = lanes.map(({ name, parts }) => {
-    const cells = new Array<Mark | undefined>(cellCount).fill(undefined);
-    for (const part of parts.toSorted((a, b) => MARK_ORDER.indexOf(b.mark) - MARK_ORDER.indexOf(a.mark))) {
-      cells.fill(part.mark, cellAt(part.fromMs), cellAt(part.toMs) + 1);
-    }
-    const label = clip(name, indent - 1);
-    const runs = [textRun(label + ' '.repeat(indent - width(label)))];
-    for (const [index, mark] of cells.entries()) {
-      const { glyph, fill } = mark ? MARKS[mark] : { glyph: ' ', fill: FOREGROUND };
-      const sameBefore = index > 0 && cells[index - 1] === mark ? runs.pop()?.text : '';
-      runs.push(textRun(`${sameBefore}${glyph}`, fill));
-      usedMarks.add(mark);
-    }
-    return runs;
-  });
-  const tickAt = (cell: number): string => `└${clock(axis.fromMs + cell * cellMs)}`;
+  const cells = new Array<Mark | undefined>(cellCount).fill(undefined);
+  // The most important marks are written last, so that they overwrite the others.
+  for (const part of parts.toSorted((a, b) => MARK_ORDER.indexOf(b.mark) - MARK_ORDER.indexOf(a.mark))) {
+    cells.fill(part.mark, cellAt(part.fromMs), cellAt(part.toMs) + 1);
+  }
+  return cells;
+};
+
+/** Draws the name and the cells of a lane. Adjacent cells with the same mark are merged into one run of text. */
+const laneLine = (name: string, cells: readonly (Mark | undefined)[], indent: number): readonly Run[] => {
+  const label = clip(name, indent - 1);
+  const runs = [textRun(label + ' '.repeat(indent - width(label)))];
+  for (const [index, mark] of cells.entries()) {
+    const { glyph, fill } = mark ? MARKS[mark] : { glyph: ' ', fill: FOREGROUND };
+    const continuesRun = index > 0 && cells[index - 1] === mark;
+    const previousText = continuesRun ? runs.pop()?.text : '';
+    runs.push(textRun(`${previousText}${glyph}`, fill));
+  }
+  return runs;
+};
+
+const axisLabels = (axis: Period, cellCount: number, clock: Clock): string => {
+  const tickAt = (cell: number): string => `└${clock(axis.fromMs + cell * msPerCell(axis, cellCount))}`;
   const tickWidth = tickAt(0).length + TICK_GAP;
   const tickCount = Math.floor((cellCount + TICK_GAP) / tickWidth);
   const ticks = Array.from({ length: tickCount }, (_, index) => tickAt(index * tickWidth).padEnd(tickWidth));
-  const legend = MARK_ORDER.filter((mark) => usedMarks.has(mark)).map((mark) => [
+  return ticks.join('');
+};
+
+const legendLines = (usedMarks: ReadonlySet<Mark | undefined>, columns: number): Screen['lines'] => {
+  const entries = MARK_ORDER.filter((mark) => usedMarks.has(mark)).map((mark) => [
     textRun(MARKS[mark].glyph, MARKS[mark].fill),
     textRun(` ${mark}  `, MUTED),
   ]);
-  const legendLines = Map.groupBy(legend, (_, index) => Math.floor(index / (columns < WIDE ? 2 : 7)));
+  const entriesPerLine = columns < WIDE ? 2 : 7;
+  const lines = Map.groupBy(entries, (_, index) => Math.floor(index / entriesPerLine));
+  return [...lines.values()].map((line) => line.flat());
+};
+
+/** Returns the lines of the chart: the lanes, the time axis and the legend. */
+const drawChart = (lanes: readonly Lane[], axis: Period, clock: Clock, columns: number): Screen['lines'] => {
+  const indent = Math.min(NAME_COLUMNS, Math.max(...lanes.map(({ name }) => width(name)))) + 1;
+  const cellCount = columns - indent;
+  const rows = lanes.map((lane) => ({ name: lane.name, cells: cellsOf(lane, axis, cellCount) }));
   return [
-    ...rows,
-    [textRun(`${' '.repeat(indent)}${ticks.join('')}`.trimEnd(), MUTED)],
+    ...rows.map(({ name, cells }) => laneLine(name, cells, indent)),
+    [textRun(`${' '.repeat(indent)}${axisLabels(axis, cellCount, clock)}`.trimEnd(), MUTED)],
     [],
-    ...[...legendLines.values()].map((entries) => entries.flat()),
+    ...legendLines(new Set(rows.flatMap(({ cells }) => cells)), columns),
   ];
 };
 
@@ -109,8 +129,8 @@ export const timelineOf = (incident: Incident, clock: Clock): Screen => {
   const axis = { fromMs: Math.min(firstMs, change?.atMs ?? firstMs), toMs };
   const lanes = lanesOf(incident, axis);
   return {
-    lines: draw(lanes, axis, clock, WIDE),
-    narrow: draw(lanes, axis, clock, NARROW),
+    lines: drawChart(lanes, axis, clock, WIDE),
+    narrow: drawChart(lanes, axis, clock, NARROW),
     spoken: [
       `A chart of the time from ${clock(axis.fromMs)} to ${clock(toMs)}`,
       'The tables of this report contain the same information',

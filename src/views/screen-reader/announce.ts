@@ -22,11 +22,11 @@ const CHANGES_MAX = 8;
 const LOG_LINES_MAX = 12;
 
 /** A first result of "ok" is not announced, and neither is an event of the whole cluster. */
-const isWorthALine = ({ from, to, subject }: ClusterEvent): boolean =>
+const isWorthAnnouncing = ({ from, to, subject }: ClusterEvent): boolean =>
   subject.kind !== 'cluster' && !((from === undefined || from === 'unknown') && to === 'ok');
 
 /** The same change of a service on several nodes is said once. */
-const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
+const describeEvents = (events: readonly ClusterEvent[]): readonly string[] => {
   const groups = Map.groupBy(events, ({ subject, to, reason, seq }) =>
     subject.kind === 'instance' ? `${subject.service} ${to} ${reason}` : seq,
   );
@@ -40,9 +40,9 @@ const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
         ? `${first.subject.service} on ${sentenceList(nodes)}`
         : eventSubject(first);
     const haveSameOrigin = group.every((event) => event.from === from);
-    const was = from === undefined || from === to || !haveSameOrigin ? '' : `, was ${from}`;
+    const previousVerdict = from === undefined || from === to || !haveSameOrigin ? '' : `, was ${from}`;
     return screenReaderLine(
-      `${subjectText} is ${from === to ? 'still ' : ''}${to}${was}${reason === '' ? '' : `: ${reason}`}`,
+      `${subjectText} is ${from === to ? 'still ' : ''}${to}${previousVerdict}${reason === '' ? '' : `: ${reason}`}`,
     );
   });
 };
@@ -60,22 +60,25 @@ export const sayHeadline = ({ cluster }: AppState): readonly string[] => {
 };
 
 const clusterChanges = (before: AppState, after: AppState): readonly string[] => {
-  // While a recording is held, the operator steps through it.
+  // A paused recording is still announced, because the operator steps through it.
   const isPaused = after.held !== undefined && !isPast(after);
   if (isPaused || after.cluster === before.cluster) return [];
-  const [was, is] = [before.cluster.headline, after.cluster.headline];
-  const headline = was.sentence === is.sentence && was.here === is.here ? [] : sayHeadline(after);
+  const [oldHeadline, newHeadline] = [before.cluster.headline, after.cluster.headline];
+  const headline =
+    oldHeadline.sentence === newHeadline.sentence && oldHeadline.here === newHeadline.here
+      ? []
+      : sayHeadline(after);
   const lastSeq = before.events[0]?.seq ?? 0;
   const newEvents = after.events
-    .filter((event) => event.seq > lastSeq && isWorthALine(event))
+    .filter((event) => event.seq > lastSeq && isWorthAnnouncing(event))
     .toReversed()
     .toSorted((one, other) => WORST_FIRST.indexOf(one.to) - WORST_FIRST.indexOf(other.to));
-  const sentences = sayEvents(newEvents);
-  const more = sentences.length - CHANGES_MAX;
+  const sentences = describeEvents(newEvents);
+  const omittedCount = sentences.length - CHANGES_MAX;
   return [
     ...headline,
     ...sentences.slice(0, CHANGES_MAX),
-    ...(more > 0 ? [`and ${more} more changes: the events view has them`] : []),
+    ...(omittedCount > 0 ? [`and ${omittedCount} more changes: the events view has them`] : []),
   ];
 };
 
@@ -109,8 +112,8 @@ const logChanges = (before: AppState, after: AppState): readonly string[] => {
   const logs = after.logs;
   if (logs === undefined || logs.held !== undefined || logs.session !== before.logs?.session) return [];
   if (logs.buffer === before.logs.buffer || topFrame(after.ui).view !== 'logs') return [];
-  const known = new Set(logRows(before.logs).map(({ seq }) => seq));
-  const newRows = logRows(logs).filter(({ seq }) => !known.has(seq));
+  const announcedSeqs = new Set(logRows(before.logs).map(({ seq }) => seq));
+  const newRows = logRows(logs).filter(({ seq }) => !announcedSeqs.has(seq));
   const omitted = newRows.length - LOG_LINES_MAX;
   return [
     ...(omitted > 0 ? [`${omitted} lines before these`] : []),
@@ -119,7 +122,7 @@ const logChanges = (before: AppState, after: AppState): readonly string[] => {
 };
 
 /** The text of the open input; undefined if none is open. */
-const typedIn = (state: AppState): string | undefined => {
+const inputTextOf = (state: AppState): string | undefined => {
   const { dialog } = state.ui;
   if (dialog === undefined) return state.ui.commandLine?.text ?? typedText(state);
   if (dialog.why?.given === false) return dialog.why.text;
@@ -127,55 +130,65 @@ const typedIn = (state: AppState): string | undefined => {
 };
 
 const isSameView = (before: AppState, after: AppState): boolean => {
-  const [one, other] = [topFrame(before.ui), topFrame(after.ui)];
+  const [oldFrame, newFrame] = [topFrame(before.ui), topFrame(after.ui)];
   return (
-    one.view === other.view &&
-    one.subject === other.subject &&
+    oldFrame.view === newFrame.view &&
+    oldFrame.subject === newFrame.subject &&
     before.ui.stack.length === after.ui.stack.length
   );
 };
 
-/** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
-const screenChanges = (before: AppState, after: AppState): readonly string[] => {
-  const { dialog, palette, commandLine, filter, helpInFull, treeMode } = after.ui;
-  const was = before.ui;
-  if (dialog !== undefined)
-    return isNewConfirmation(dialog, was.dialog) ? sayDialog(after, dialog) : sayYesKey(before, after);
-  if (commandLine !== undefined)
-    return was.commandLine ? [] : [`${commandInputTitle(commandLine)}: type it.`];
-  if (palette !== undefined) {
-    if (was.palette === undefined) return [`Palette: type what to look for. ${sayPalette(after)}`];
-    return was.palette === palette
-      ? []
-      : [`${palette.text === was.palette.text ? '' : `${palette.text}: `}${sayPalette(after)}`];
-  }
-  const closed = (was.dialog ?? was.palette ?? was.commandLine) === undefined ? [] : ['Closed.'];
-  if (!isSameView(before, after) || helpInFull !== was.helpInFull) return sayView(after);
-  const isRearranged = filter.editing !== was.filter.editing || treeMode !== was.treeMode;
+/** Announces that the palette has opened, or that its text or its selected entry has changed. */
+const paletteChanges = (before: AppState, after: AppState): readonly string[] => {
+  const previous = before.ui.palette;
+  const { palette } = after.ui;
+  if (palette === undefined || palette === previous) return [];
+  if (previous === undefined) return [`Palette: type what to look for. ${sayPalette(after)}`];
+  const newText = palette.text === previous.text ? '' : `${palette.text}: `;
+  return [`${newText}${sayPalette(after)}`];
+};
+
+/** Announces a new or rearranged view, folded rows, a closed input, or a new selection. */
+const viewChanges = (before: AppState, after: AppState): readonly string[] => {
+  const { filter, helpInFull, treeMode, unfolded, bootNode, marks } = after.ui;
+  if (!isSameView(before, after) || helpInFull !== before.ui.helpInFull) return sayView(after);
+  const isRearranged = filter.editing !== before.ui.filter.editing || treeMode !== before.ui.treeMode;
   if (isRearranged && !filter.editing) return sayView(after);
   const addedRows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
-  if (after.ui.unfolded !== was.unfolded || after.ui.bootNode !== was.bootNode)
+  if (unfolded !== before.ui.unfolded || bootNode !== before.ui.bootNode)
     return [`${plural(Math.abs(addedRows), 'row')} ${addedRows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
-  const isMoved =
+  const wasInputOpen = (before.ui.dialog ?? before.ui.palette ?? before.ui.commandLine) !== undefined;
+  const hasSelectionChanged =
     selectedRow(after) !== selectedRow(before) ||
     topFrame(after.ui).column !== topFrame(before.ui).column ||
-    after.ui.marks.size !== was.marks.size;
-  return [...closed, ...(isMoved ? [sayRow(after)] : [])];
+    marks.size !== before.ui.marks.size;
+  return [...(wasInputOpen ? ['Closed.'] : []), ...(hasSelectionChanged ? [sayRow(after)] : [])];
+};
+
+/** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
+const screenChanges = (before: AppState, after: AppState): readonly string[] => {
+  const { dialog, palette, commandLine } = after.ui;
+  if (dialog !== undefined)
+    return isNewConfirmation(dialog, before.ui.dialog) ? sayDialog(after, dialog) : sayYesKey(before, after);
+  if (commandLine !== undefined)
+    return before.ui.commandLine ? [] : [`${commandInputTitle(commandLine)}: type it.`];
+  return palette === undefined ? viewChanges(before, after) : paletteChanges(before, after);
 };
 
 const isIgnoring = ({ ui: { ignored } }: AppState): boolean => ignored === 'all' || ignored === 'text';
 
 const isPast = ({ mode }: AppState): boolean => mode.source === 'past';
 
-const sayMoment = ({ nowMs, timeZone }: AppState): string => `The past, ${formatDateTime(nowMs, timeZone)}.`;
+const describeMoment = ({ nowMs, timeZone }: AppState): string =>
+  `The past, ${formatDateTime(nowMs, timeZone)}.`;
 
-const sayPause = (state: AppState): string => {
+const describePause = (state: AppState): string => {
   if (state.held === undefined) return 'Resumed.';
-  return isPast(state) ? sayMoment(state) : 'Paused: changes are not read out.';
+  return isPast(state) ? describeMoment(state) : 'Paused: changes are not read out.';
 };
 
 /** Announces a change of the live headline while the past is shown. */
-const presentChanges = (before: AppState, { now }: AppState): readonly string[] =>
+const liveStatusChanges = (before: AppState, { now }: AppState): readonly string[] =>
   now === undefined || before.now === undefined || now.sentence === before.now.sentence
     ? []
     : [screenReaderLine(`Now: ${now.sentence}`)];
@@ -184,17 +197,17 @@ const presentChanges = (before: AppState, { now }: AppState): readonly string[] 
 export const announce = (before: AppState, after: AppState): readonly string[] => {
   // The past and the present have little in common, so a switch announces the whole headline.
   if (isPast(before) !== isPast(after)) {
-    return [isPast(after) ? sayMoment(after) : 'This is now.', ...sayHeadline(after)];
+    return [isPast(after) ? describeMoment(after) : 'This is now.', ...sayHeadline(after)];
   }
-  const typed = typedIn(after);
-  const isTyped = typed !== undefined && typed !== typedIn(before);
+  const typed = inputTextOf(after);
+  const hasInputChanged = typed !== undefined && typed !== inputTextOf(before);
   const { notice } = after.ui;
   // If only facts have changed, a moved cursor is not read out.
-  const isUi = after.ui !== before.ui || after.held !== before.held || after.logs !== before.logs;
+  const hasUiChanged = after.ui !== before.ui || after.held !== before.held || after.logs !== before.logs;
   return [
-    ...(after.held !== before.held ? [sayPause(after)] : []),
-    ...(isUi ? screenChanges(before, after) : []),
-    ...(isTyped ? [`typed: ${typed}`] : []),
+    ...(after.held !== before.held ? [describePause(after)] : []),
+    ...(hasUiChanged ? screenChanges(before, after) : []),
+    ...(hasInputChanged ? [`typed: ${typed}`] : []),
     ...(notice !== undefined && notice !== before.ui.notice ? [screenReaderLine(notice.text)] : []),
     ...(isIgnoring(after) && !isIgnoring(before) ? ['Typing is ignored until you pause.'] : []),
     ...interruptedChanges(before, after),
@@ -202,6 +215,6 @@ export const announce = (before: AppState, after: AppState): readonly string[] =
     ...logChanges(before, after),
     ...actionChanges(before, after),
     ...clusterChanges(before, after),
-    ...presentChanges(before, after),
+    ...liveStatusChanges(before, after),
   ];
 };

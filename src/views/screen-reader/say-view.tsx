@@ -36,10 +36,14 @@ const LOG_LINES = 20;
 /** This width forces the help to list one key on each line. */
 const NARROW = { columns: 30 };
 
-const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): readonly string[] =>
+const renderForScreenReader = (
+  node: ReactNode,
+  state: AppState,
+  size: Partial<Size> = {},
+): readonly string[] =>
   renderLines(node, { state, theme: SCREEN_READER, columns: SCREEN_READER_COLUMNS, ...size });
 
-const sayLines = (lines: readonly string[]): readonly string[] =>
+const toSentences = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => asciiOnly(screenReaderLine(line), true)).filter((line) => line !== '');
 
 const selectedText = (state: AppState): string => {
@@ -58,17 +62,17 @@ const selectedText = (state: AppState): string => {
 const cellText = (state: AppState): string | undefined => {
   const subject = selectedSubject(state);
   const target = targetOf(subject);
-  const found = instanceOfSubject(shown(state), subject);
-  return found === undefined
+  const instance = instanceOfSubject(shown(state), subject);
+  return instance === undefined
     ? `${target === undefined ? '' : targetName(target)} does not run there`
-    : `${found.id} ${found.verdict} ${reasonText(found.reason)}`;
+    : `${instance.id} ${instance.verdict} ${reasonText(instance.reason)}`;
 };
 
 /** "chainfire on node02 down exit 3, row 4 of 13". */
 export const sayRow = (state: AppState): string => {
   const ids = rowIds(state, topFrame(state.ui));
-  const at = ids.indexOf(selectedRow(state) ?? '');
-  return at < 0 ? 'No row.' : `${selectedText(state)}; row ${at + 1} of ${ids.length}`;
+  const index = ids.indexOf(selectedRow(state) ?? '');
+  return index < 0 ? 'No row.' : `${selectedText(state)}; row ${index + 1} of ${ids.length}`;
 };
 
 /** The first rows of a list, each as a line. */
@@ -84,26 +88,28 @@ export const sayRows = (state: AppState): readonly string[] => {
 export const sayView = (state: AppState): readonly string[] => {
   const { view } = topFrame(state.ui);
   const { name } = VIEWS[view];
-  if (view === 'logs') return sayLines(spoken(<CurrentView />, state, { rows: LOG_LINES }));
+  if (view === 'logs') return toSentences(renderForScreenReader(<CurrentView />, state, { rows: LOG_LINES }));
   if (isPage(view))
-    return sayLines(spoken(<CurrentView />, state, view === 'help' && !state.ui.helpInFull ? NARROW : {}));
+    return toSentences(
+      renderForScreenReader(<CurrentView />, state, view === 'help' && !state.ui.helpInFull ? NARROW : {}),
+    );
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];
   return [`${name}: ${plural(ids.length, 'row')}.`, ...sayRows(state), `On: ${sayRow(state)}`];
 };
 
 /** The keys that now answer a confirmation, including the default. */
-const sayKeys = (state: AppState, command?: Command): string =>
+const describeKeys = (state: AppState, command?: Command): string =>
   liveBindings(state)
-    .filter((one) => one.footer === true && availability(state, one) === true)
-    .filter((one) => command === undefined || one.command === command)
-    .map((one) => `${chordLabel(one.chords[0] ?? '', true)} for ${titleOf(state, one)}`)
+    .filter((binding) => binding.footer === true && availability(state, binding) === true)
+    .filter((binding) => command === undefined || binding.command === command)
+    .map((binding) => `${chordLabel(binding.chords[0] ?? '', true)} for ${titleOf(state, binding)}`)
     .join('; ');
 
 /** The key for yes, as soon as it works: some time after the confirmation appears, or once a name is typed. */
 export const sayYesKey = (before: AppState, after: AppState): readonly string[] => {
-  const now = sayKeys(after, 'confirm');
-  return now === '' || now === sayKeys(before, 'confirm') ? [] : [`${now}.`];
+  const keyText = describeKeys(after, 'confirm');
+  return keyText === '' || keyText === describeKeys(before, 'confirm') ? [] : [`${keyText}.`];
 };
 
 /** One line for each label, with the entries below it. */
@@ -119,15 +125,15 @@ export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] =>
   const columns = SCREEN_READER_COLUMNS;
   return [
     'Confirmation.',
-    ...sayLines([
-      ...spoken(<Title dialog={dialog} columns={columns} />, state),
+    ...toSentences([
+      ...renderForScreenReader(<Title dialog={dialog} columns={columns} />, state),
       ...entryLines(dialogEntries(state, dialog, 'full')),
-      ...spoken(
+      ...renderForScreenReader(
         <PromptRows labelColumns={LABEL_COLUMNS} reason={dialog.why} prompt={promptFor(dialog, columns)} />,
         state,
       ),
     ]),
-    `Keys: ${sayKeys(state)}.`,
+    `Keys: ${describeKeys(state)}.`,
   ];
 };
 
@@ -139,7 +145,7 @@ export const sayPalette = (state: AppState): string => {
   if (entry === undefined) return 'no match';
   const available = entry.available();
   const key = entry.chord === undefined ? '' : `, key ${chordLabel(entry.chord, true)}`;
-  const off = available === true ? '' : `, off: ${available}`;
+  const disabledNote = available === true ? '' : `, off: ${available}`;
   const kind = entry.kind === '' ? '' : `, ${entry.kind}`;
-  return `${entry.words}${kind}${key}${off}; ${index + 1} of ${hits.length}`;
+  return `${entry.words}${kind}${key}${disabledNote}; ${index + 1} of ${hits.length}`;
 };

@@ -42,7 +42,7 @@ export const SCREEN_READER: Theme = {
 /** Wider than any line, so that nothing is wrapped or cut. */
 export const SCREEN_READER_COLUMNS = 400;
 
-const WORDS: readonly (readonly [RegExp, string])[] = [
+const SYMBOL_REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
   [/(?:(?<! ) +)?→ */gu, ' to '],
   [/ ± /gu, ' plus or minus '],
   [/(?<=\d)–(?=\d)/gu, ' to '],
@@ -51,11 +51,12 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
   [/(?<=[a-z0-9-])@(?=[a-z0-9])/giu, ' on '],
 ];
 
-const inWords = (text: string): string => WORDS.reduce((now, [mark, word]) => now.replace(mark, word), text);
+const spellOutSymbols = (text: string): string =>
+  SYMBOL_REPLACEMENTS.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);
 
 /** One line as a sentence: gaps between columns become commas. */
 export const screenReaderLine = (text: string): string =>
-  inWords(text.trim())
+  spellOutSymbols(text.trim())
     .replace(/(?<=[?!]) {2,}/gu, ' ')
     .replace(/[:,.]? {2,}/gu, ', ')
     .replace(/^[, ]+/u, '');

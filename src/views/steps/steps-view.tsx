@@ -23,7 +23,7 @@ import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 
 /** The steps that are sure to help. A last resort is left to the view of all steps, which marks it as such. */
-const sureSteps = (state: AppState): readonly NextStep[] =>
+const reliableSteps = (state: AppState): readonly NextStep[] =>
   nextStepsOf(state).filter(({ lastResort }) => !lastResort);
 
 /** "30 s" or "manual"; empty if the time is not known. */
@@ -40,7 +40,7 @@ const whyText = ({ why, regains, lastResort }: NextStep): string =>
   ].join(' · ');
 
 /** How the step is done, if the console cannot do it. */
-const howText = (state: AppState, step: NextStep): string => {
+const manualInstruction = (state: AppState, step: NextStep): string => {
   if (step.action !== undefined || step.isWait) return '';
   const key = keyLabel(state, 'logs');
   return step.about === undefined || key === undefined
@@ -50,18 +50,18 @@ const howText = (state: AppState, step: NextStep): string => {
 
 /** "4 steps, 1 manual. Do each one after the one before it has worked." */
 const summaryText = (steps: readonly NextStep[]): string => {
-  const manual = steps.filter(({ action, isWait }) => action === undefined && !isWait).length;
-  if (steps.length === 1) return manual === 0 ? '1 step' : '1 step, manual';
+  const manualCount = steps.filter(({ action, isWait }) => action === undefined && !isWait).length;
+  if (steps.length === 1) return manualCount === 0 ? '1 step' : '1 step, manual';
   const order =
     steps.filter(({ lastResort }) => !lastResort).length > 1
       ? 'Do each one after the one before it has worked.'
       : 'The last resort is for when nothing else helps.';
-  return `${steps.length} steps${manual === 0 ? '' : `, ${manual} manual`}. ${order}`;
+  return `${steps.length} steps${manualCount === 0 ? '' : `, ${manualCount} manual`}. ${order}`;
 };
 
 const canFix = (state: AppState): boolean =>
   ownRunningRollouts(state).length === 0 &&
-  liveBindings(state).some((one) => one.command === 'fix' && availability(state, one) === true);
+  liveBindings(state).some((binding) => binding.command === 'fix' && availability(state, binding) === true);
 
 const noStepsText = (state: AppState): string => {
   const { cluster } = shown(state);
@@ -79,7 +79,7 @@ const TIME_COLUMNS = 7;
 /** The summary needs this many rows. A confirmation leaves fewer, and those are needed for the steps. */
 const SUMMARY_FROM_ROWS = 6;
 /** The columns that must be left beside a step in the header for each key: the step itself comes first. */
-const SPARE_FOR = { fix: 16, logs: 24, hint: 50 } as const;
+const COLUMNS_FOR_HINT = { fix: 16, logs: 24, hint: 50 } as const;
 
 const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'plain');
 
@@ -87,14 +87,14 @@ const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'pl
 export const NextSteps = () => {
   const { columns, rows } = useViewport();
   const state = useSelector(toldState);
-  const steps = sureSteps(state).slice(0, rows);
-  const all = nextStepsOf(state).length;
+  const steps = reliableSteps(state).slice(0, rows);
+  const stepCount = nextStepsOf(state).length;
   const textOf = ({ words, why, action, retry, expectedMs, about, isWait }: NextStep): string => {
     if (retry !== undefined) return `${words}: ${why}`;
     if (action !== undefined) return expectedMs ? `${words} (about ${spanText(expectedMs)})` : words;
     return about || isWait ? words : `${words} (manual)`;
   };
-  const spare = columns - width(steps[0] ? textOf(steps[0]) : '');
+  const spareColumns = columns - width(steps[0] ? textOf(steps[0]) : '');
   return steps.map((step, index) => (
     <Row key={step.id} paddingRight={1}>
       <Cell tone="column" width={LABEL_COLUMNS}>
@@ -103,12 +103,14 @@ export const NextSteps = () => {
       <Label>{textOf(step)}</Label>
       <Spacer />
       <Box columnGap={2} flexShrink={0} marginLeft={step.retry ? 1 : 0}>
-        {index === 0 && spare >= SPARE_FOR.logs && step.about && <KeyHint command="logs">logs</KeyHint>}
-        {index === 0 && (step.retry || spare >= SPARE_FOR.fix) && canFix(state) && (
+        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.about && (
+          <KeyHint command="logs">logs</KeyHint>
+        )}
+        {index === 0 && (step.retry || spareColumns >= COLUMNS_FOR_HINT.fix) && canFix(state) && (
           <KeyHint command="fix">{step.retry ? 'retry' : 'fix'}</KeyHint>
         )}
-        {index === 0 && spare >= SPARE_FOR.hint && all > steps.length && (
-          <KeyHint command="next-steps">{`(${all} in all)`}</KeyHint>
+        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.hint && stepCount > steps.length && (
+          <KeyHint command="next-steps">{`(${stepCount} in all)`}</KeyHint>
         )}
       </Box>
     </Row>
@@ -136,7 +138,7 @@ const StepDetails = ({ step }: { readonly step: NextStep }) => (
         'No change has been seen since the failure. If you have corrected the error, open this step to try again.'}
     </Field>
     <Field label="restores">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
-    <Field label="how">{useSelector((state) => howText(state, step))}</Field>
+    <Field label="how">{useSelector((state) => manualInstruction(state, step))}</Field>
   </Section>
 );
 

@@ -72,50 +72,58 @@ export type TreeShape = {
 };
 
 /** Width of "▸ " before a name. A node's name below it is indented by as much again. */
-const MARKER = 2;
+const MARKER_WIDTH = 2;
 /** Width of "├━", for each level of the tree by dependency. */
-const GUIDE = 2;
+const GUIDE_WIDTH = 2;
 /** The cursor, the gap after the name, and the right margin. */
 const MARGINS = 3;
 export const CURVE_COLUMNS = 11;
 const VERSION_COLUMNS = 9;
-const NAME = { least: 12, usual: 20, most: 50 };
-const STATE = { least: 24, usual: 29, wide: 40, most: 60 };
-const EXCEPTIONS = { least: 18, usual: 28, most: 50 };
+const NAME_WIDTH = { min: 12, usual: 20, max: 50 };
+const STATE_WIDTH = { min: 24, usual: 29, wide: 40, max: 60 };
+const EXCEPTIONS_WIDTH = { min: 18, usual: 28, max: 50 };
 const CELL_MAX = 11;
 /** Nodes whose narrowest cells need more than this have no cells. */
 const ALL_CELLS_MAX = 30;
 
 /** The part of each name that differs: "01" of "node01"; the whole name if they have nothing in common. */
-const tails = (names: readonly string[]): readonly string[] => {
+const distinctSuffixes = (names: readonly string[]): readonly string[] => {
   const [first = '', ...others] = names;
-  let common = 0;
-  while (common < first.length && others.every((name) => name[common] === first[common])) common += 1;
+  let prefixLength = 0;
+  while (prefixLength < first.length && others.every((name) => name[prefixLength] === first[prefixLength]))
+    prefixLength += 1;
   // Numbers stay whole: 01 and 02, not 1 and 2.
-  while (common > 0 && /\d/u.test(first[common - 1] ?? '')) common -= 1;
-  return names.map((name) => name.slice(common));
+  while (prefixLength > 0 && /\d/u.test(first[prefixLength - 1] ?? '')) prefixLength -= 1;
+  return names.map((name) => name.slice(prefixLength));
 };
 
 /** A service that is indented by `depth` guides. */
-type Placed = { readonly name: string; readonly depth: number };
+type IndentedService = { readonly name: string; readonly depth: number };
 
 /** The services in the order and depth of the tree by dependency. */
-export const placedByDependency = (forest: readonly DependencyNode[], depth = 0): readonly Placed[] =>
+export const placedByDependency = (
+  forest: readonly DependencyNode[],
+  depth = 0,
+): readonly IndentedService[] =>
   forest.flatMap((node) => [{ name: node.service, depth }, ...placedByDependency(node.children, depth + 1)]);
 
 /**
  * Width of the longest name, whatever is folded or filtered: a service after its guides and its fold mark, a node one
  * step further in.
  */
-export const nameColumnsOf = (services: readonly Placed[], nodes: readonly ClusterNode[]): number => {
-  const guides = Math.max(0, ...services.map((service) => service.depth)) * GUIDE;
+export const nameColumnsOf = (
+  services: readonly IndentedService[],
+  nodes: readonly ClusterNode[],
+): number => {
+  const guides = Math.max(0, ...services.map((service) => service.depth)) * GUIDE_WIDTH;
   return Math.max(
-    ...services.map((service) => service.depth * GUIDE + MARKER + width(service.name)),
-    ...nodes.map((node) => guides + 2 * MARKER + width(node.name)),
+    ...services.map((service) => service.depth * GUIDE_WIDTH + MARKER_WIDTH + width(service.name)),
+    ...nodes.map((node) => guides + 2 * MARKER_WIDTH + width(node.name)),
   );
 };
 
-const narrowestCell = (nodes: readonly NodeName[]): number => Math.max(2, ...tails(nodes).map(width));
+const narrowestCell = (nodes: readonly NodeName[]): number =>
+  Math.max(2, ...distinctSuffixes(nodes).map(width));
 
 /** A single node needs no column, because the state of a service is that of its only instance. */
 const nodeLayout = (nodes: readonly NodeName[]): 'none' | 'cells' | 'exceptions' => {
@@ -125,7 +133,7 @@ const nodeLayout = (nodes: readonly NodeName[]): 'none' | 'cells' | 'exceptions'
 
 const cellsOf = (nodes: readonly NodeName[], cell: number): NodeCells => ({
   width: cell,
-  labels: nodes.every((node) => width(node) <= cell) ? nodes : tails(nodes),
+  labels: nodes.every((node) => width(node) <= cell) ? nodes : distinctSuffixes(nodes),
 });
 
 /** CPU usage needs two samples. Its column is there from the first one, so that the layout does not shift. */
@@ -135,31 +143,32 @@ const isMeasured = (measured: TreeShape['measured'], name: keyof Figures): boole
 /** The columns of the tree in a terminal that is `columns` wide. The statements are in the order of importance. */
 export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
   const { nodes, nameColumns, measured } = shape;
+  // `take` reserves a width if all of it fits. `grow` widens a column as far as the remaining space allows.
   const { take, grow } = createWidthBudget(columns - MARGINS);
   const takeFigures = (...names: readonly UnitFigure[]) =>
-    names.filter((one) => isMeasured(measured, one) && take(UNIT_COLUMNS[one].width));
+    names.filter((figure) => isMeasured(measured, figure) && take(UNIT_COLUMNS[figure].width));
   const layout = nodeLayout(nodes);
   const level = shape.hasLevelNumbers ? grow(0, 2) : 0;
-  let name = grow(0, Math.min(Math.max(nameColumns, NAME.least), NAME.usual));
-  let state = grow(0, STATE.least);
+  let name = grow(0, Math.min(Math.max(nameColumns, NAME_WIDTH.min), NAME_WIDTH.usual));
+  let state = grow(0, STATE_WIDTH.min);
   const hasCells = layout === 'cells' && take(nodes.length * (narrowestCell(nodes) + 1));
-  let exceptions = layout === 'exceptions' ? grow(0, EXCEPTIONS.least) : 0;
+  let exceptions = layout === 'exceptions' ? grow(0, EXCEPTIONS_WIDTH.min) : 0;
   const figures = takeFigures('requests', 'errors');
-  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS.usual);
+  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS_WIDTH.usual);
   figures.push(...takeFigures('memory', 'cpu', 'p95'));
-  state = grow(state, STATE.usual);
-  name = grow(name, Math.min(nameColumns, NAME.most));
+  state = grow(state, STATE_WIDTH.usual);
+  name = grow(name, Math.min(nameColumns, NAME_WIDTH.max));
   figures.push(...takeFigures('uptime'));
   const version = shape.hasVersions && take(VERSION_COLUMNS) ? VERSION_COLUMNS : 0;
   const cellMax = Math.min(CELL_MAX, Math.floor((2 * ALL_CELLS_MAX) / nodes.length) - 1);
   const cells = hasCells ? cellsOf(nodes, grow(narrowestCell(nodes), cellMax, nodes.length)) : undefined;
-  state = grow(state, STATE.wide);
+  state = grow(state, STATE_WIDTH.wide);
   figures.push(...takeFigures('restarts'));
   const curved = (['requests', 'cpu', 'memory'] as const).filter(
-    (one) => figures.includes(one) && take(CURVE_COLUMNS),
+    (figure) => figures.includes(figure) && take(CURVE_COLUMNS),
   );
-  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS.most);
-  state = grow(state, STATE.most);
+  if (exceptions > 0) exceptions = grow(exceptions, EXCEPTIONS_WIDTH.max);
+  state = grow(state, STATE_WIDTH.max);
   return {
     level,
     name,
@@ -168,7 +177,7 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
     exceptions,
     version,
     curved,
-    figures: ALL_FIGURES.filter((one) => figures.includes(one)),
+    figures: ALL_FIGURES.filter((figure) => figures.includes(figure)),
   };
 };
 
@@ -182,10 +191,10 @@ export const sortedColumns = (
   sort: Figure,
 ): TreeColumns => {
   const { take, grow } = createWidthBudget(columns - MARGINS - UNIT_COLUMNS.restarts.width - 2);
-  const name = grow(0, Math.min(nameColumns, NAME.most));
+  const name = grow(0, Math.min(nameColumns, NAME_WIDTH.max));
   const state = take(VERDICT_COLUMNS - 1) ? VERDICT_COLUMNS : 1;
   const figures = UNIT_FIGURES.filter(
-    (one) => one === sort || (isMeasured(measured, one) && take(UNIT_COLUMNS[one].width)),
+    (figure) => figure === sort || (isMeasured(measured, figure) && take(UNIT_COLUMNS[figure].width)),
   );
   return { level: 0, name, state, exceptions: 0, version: 0, figures, curved: [], sort };
 };

@@ -91,25 +91,35 @@ type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
 /** Shows a row's figures. An instance that does not run leaves their space to its reason. */
 const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service' | 'instance' }>>) => {
   const instances = useMemo(() => (row.kind === 'service' ? row.instances : [row.instance]), [row]);
-  const all = useSelector(instanceFiguresOf);
+  const figuresByInstance = useSelector(instanceFiguresOf);
   const samples = useSelector(drawnSamples);
   const trend = useMemo(() => trendOf(samples, [row.id]), [samples, row.id]);
-  const now = useMemo(() => together(instances.flatMap(({ id }) => all.get(id) ?? [])), [instances, all]);
+  const figures = useMemo(
+    () => together(instances.flatMap(({ id }) => figuresByInstance.get(id) ?? [])),
+    [instances, figuresByInstance],
+  );
   const version = useSelector((state) => (columns.version > 0 ? versionText(state, instances) : ''));
-  const isStopped = row.kind === 'instance' && row.instance.verdict !== 'ok' && now.uptime === undefined;
+  const isStopped = row.kind === 'instance' && row.instance.verdict !== 'ok' && figures.uptime === undefined;
   return (
-    (!isStopped || columns.sort) && <FigureCells {...columns} trend={trend} now={now} versionText={version} />
+    (!isStopped || columns.sort) && (
+      <FigureCells {...columns} trend={trend} values={figures} versionText={version} />
+    )
   );
 };
 
+/** The width of a verdict's glyph and the blank after it. */
+const GLYPH_COLUMNS = 2;
+/** The blanks before the aside, which is a faint note in the unused part of the STATE column. */
+const ASIDE_GAP = 2;
+
 const Service = ({ row, columns }: RowProps<ServiceRow>) => {
-  const { name, state, cells } = columns;
+  const { name: nameColumns, state: stateColumns, cells } = columns;
   const { verdict } = row.state;
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
-  const label = useSelector((now) => serviceStateText(now, row, state - 2));
-  const marked = Math.min(state, width(label) + 2);
-  const facts = useSelector((now) => shown(now).facts);
-  const asideColumns = state - width(label) - 4;
+  const label = useSelector((state) => serviceStateText(state, row, stateColumns - GLYPH_COLUMNS));
+  const verdictColumns = Math.min(stateColumns, width(label) + GLYPH_COLUMNS);
+  const facts = useSelector((state) => shown(state).facts);
+  const asideColumns = stateColumns - width(label) - GLYPH_COLUMNS - ASIDE_GAP;
   const aside = useMemo(() => asideText(row, facts, asideColumns), [row, facts, asideColumns]);
   return (
     <>
@@ -117,10 +127,10 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
         branch={branchText(row, isMarked, useTheme())}
         name={row.service.name}
         isPlain={verdict === 'ok'}
-        width={name}
+        width={nameColumns}
       />
-      <Mark verdict={verdict} label={label} width={marked} />
-      <Span tone="faint" width={state - marked} text={aside && `  ${aside}`} />
+      <Mark verdict={verdict} label={label} width={verdictColumns} />
+      <Span tone="faint" width={stateColumns - verdictColumns} text={aside && `  ${aside}`} />
       {cells === undefined ? (
         columns.exceptions > 0 && <Exceptions instances={row.instances} />
       ) : (
@@ -156,9 +166,9 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
 };
 
 const NodeAtFault = ({ node: { name, verdict, reason, failedUnits = [] } }: { readonly node: NodeState }) => {
-  const failed = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
-  const label = [`Node ${name}`, reasonText(reason) || failed].filter(Boolean).join(' · ');
-  return <Mark verdict={failed && verdict === 'ok' ? 'degraded' : verdict} label={label} />;
+  const failedUnitsText = failedUnits.length > 0 && `failed: ${listNames(failedUnits.map(unitLabel))}`;
+  const label = [`Node ${name}`, reasonText(reason) || failedUnitsText].filter(Boolean).join(' · ');
+  return <Mark verdict={failedUnitsText && verdict === 'ok' ? 'degraded' : verdict} label={label} />;
 };
 
 const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {

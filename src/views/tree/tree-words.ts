@@ -1,4 +1,4 @@
-/** Chooses the words and marks of the tree's rows. Pure. */
+/** Builds the texts and the guide lines of the rows in the tree of services. Pure. */
 
 import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
@@ -34,7 +34,7 @@ export const levelName = ({ number, title }: LevelState, separator = ' · '): st
   number === SYSTEM_LEVEL ? title : `Level ${number}${title && separator}${title}`;
 
 /** Verdicts are padded to this width, so that the reasons are aligned. */
-const WORD_COLUMNS = 8;
+const VERDICT_COLUMNS = 8;
 
 /** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked  by chainfire" needs both parts. */
 export const stateText = ({
@@ -46,14 +46,14 @@ export const stateText = ({
   if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
   if (reason.kind === 'lost-with') return shortText(reason);
   if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
-  return `${verdict.padEnd(WORD_COLUMNS)} ${reasonText(reason)}`;
+  return `${verdict.padEnd(VERDICT_COLUMNS)} ${reasonText(reason)}`;
 };
 
 /** "primary on node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
 const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): string | undefined => {
-  const [primary, second] = instances.filter((instance) => roleText(topology, instance) === 'primary');
-  const hasOtherRemark = state.reason !== undefined && state.quorum === undefined;
-  return primary && !second && instances.length > 1 && !hasOtherRemark
+  const [primary, secondPrimary] = instances.filter((instance) => roleText(topology, instance) === 'primary');
+  const hasOtherReason = state.reason !== undefined && state.quorum === undefined;
+  return primary && !secondPrimary && instances.length > 1 && !hasOtherReason
     ? `primary on ${primary.node}`
     : undefined;
 };
@@ -114,13 +114,15 @@ const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): 
 
 /** Returns the text after the state: the service's further dependencies, or else its reported numbers if they fit. */
 export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
-  const names = row.also.map((one) => `${isHard(one) ? 'needs' : 'wants'} ${one.service}`).join(', ');
+  const names = row.also
+    .map((dependency) => `${isHard(dependency) ? 'needs' : 'wants'} ${dependency.service}`)
+    .join(', ');
   // Less space than this would show little more than the ellipsis.
   if (names !== '') return columns < width('wants …') ? '' : names;
   const hasNoCheck = row.service.checks.length === 0 && !isSystemOrJob(row.service);
-  const remark = hasNoCheck ? 'systemd only' : reportedText(row, facts);
-  const reported = row.state.verdict === 'ok' ? remark : '';
-  return width(reported) <= columns ? reported : '';
+  const note = hasNoCheck ? 'systemd only' : reportedText(row, facts);
+  const visibleNote = row.state.verdict === 'ok' ? note : '';
+  return width(visibleNote) <= columns ? visibleNote : '';
 };
 
 type Group = { readonly verdict: Verdict; readonly words: string };
@@ -141,18 +143,20 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
 export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
   const { top, tee, end, down, hard, soft } = symbols.branch;
   const edge = row.kind === 'service' ? row.edge : undefined;
-  const tie = edge === undefined ? symbols.rule : isHard({ by: edge }) ? hard : soft;
+  let connector = symbols.rule;
+  if (edge !== undefined) connector = isHard({ by: edge }) ? hard : soft;
   const guides = {
-    first: `${top}${tie}`,
-    only: `${tie}${tie}`,
-    tee: `${tee}${tie}`,
-    corner: `${end}${tie}`,
+    first: `${top}${connector}`,
+    only: `${connector}${connector}`,
+    tee: `${tee}${connector}`,
+    corner: `${end}${connector}`,
     line: `${down} `,
     blank: '  ',
   };
   const isOnBranch = !['line', 'blank'].includes(row.prefix.at(-1) ?? 'blank');
-  const fold = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : isOnBranch ? tie : ' ';
-  return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : fold}`;
+  const leafMark = isOnBranch ? connector : ' ';
+  const foldMark = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : leafMark;
+  return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : foldMark}`;
 };
 
 /** Returns the verdict and the text of a step's row. The text is the step's own error message if there is one. */

@@ -55,11 +55,14 @@ const Heading = (columns: TreeColumns) => {
   );
 };
 
+/** The columns that the indent and the label take before a cause in the header. */
+const HEADER_LABEL_COLUMNS = 11;
+
 /** While no service is known, the tree has space for the whole remedy. */
 const Remedy = ({ children }: { readonly children: string }) => {
   const { cause = '' } = useCluster().headline;
   // The header may cut a long cause, whose end may be a link or the name of the right user.
-  const isLong = cause.length > useViewport().columns - 11;
+  const isLong = cause.length > useViewport().columns - HEADER_LABEL_COLUMNS;
   return (
     <Stack paddingLeft={3} paddingRight={1} paddingTop={1} rowGap={1}>
       {isLong && <Paragraph>{cause}</Paragraph>}
@@ -72,22 +75,22 @@ const columnsOf = (state: AppState, columns: number): TreeColumns => {
   const { topology, inventory, ui, versions = [] } = state;
   const { sort } = treeFrame(ui);
   const isByLevel = ui.treeMode === 'levels';
-  const placed = isByLevel
+  const indentedServices = isByLevel
     ? topology.services.map(({ name }) => ({ name, depth: 1 }))
     : placedByDependency(dependencyForest(topology));
   const shape: TreeShape = {
     nodes: inventory.nodes.map(({ name }) => name),
-    nameColumns: nameColumnsOf(placed, inventory.nodes),
+    nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
     hasLevelNumbers: isByLevel && topology.levels.some((level) => isUnnamedLevel(topology, level)),
-    hasVersions: [...versions].some(([, read]) => read.units.some((unit) => unit.package)),
+    hasVersions: [...versions].some(([, nodeVersions]) => nodeVersions.units.some((unit) => unit.package)),
     measured: measuredFigures(state),
   };
   if (sort === undefined) return treeColumns(shape, columns);
-  const longest = [...shown(state).cluster.instances.keys()].reduce(
-    (most, id) => Math.max(most, width(id)),
+  const longestId = [...shown(state).cluster.instances.keys()].reduce(
+    (max, id) => Math.max(max, width(id)),
     0,
   );
-  return sortedColumns({ ...shape, nameColumns: longest + 2 }, columns, sort);
+  return sortedColumns({ ...shape, nameColumns: longestId + 2 }, columns, sort);
 };
 
 /** Takes no more rows than it needs. */

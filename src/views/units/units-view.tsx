@@ -22,6 +22,13 @@ import { curve } from '../sparkline.ts';
 import { width } from '../text.ts';
 
 const NAME_MIN_COLUMNS = 20;
+const NODES_COLUMNS = 12;
+const CURVE_FROM_COLUMNS = 76;
+const DESCRIPTION_FROM_COLUMNS = 100;
+const CPU_SCALE_MIN_PERCENT = 30;
+/** From this height on, the log of the selected unit takes `LOG_SHARE` of the rows. */
+const LOG_FROM_ROWS = 12;
+const LOG_SHARE = 0.3;
 
 const nameCell = ({ listed, parent }: UnitRow) => (
   <Label wrap="truncate-middle">{`${parent ? '  ' : ''}${unitLabel(listed.unit)}`}</Label>
@@ -37,7 +44,7 @@ const memoryText = ({ listed: { bytes } }: UnitRow) => bytes !== undefined && fo
 const cpuText = ({ listed: { cpu } }: UnitRow) => cpu && formatCpu(cpu.at(-1) ?? 0);
 const nodesText = ({ nodes }: UnitRow): string => {
   const ranges = nodeRanges(nodes.toSorted());
-  return nodes.length > 1 && width(ranges) > 12 ? plural(nodes.length, 'node') : ranges;
+  return nodes.length > 1 && width(ranges) > NODES_COLUMNS ? plural(nodes.length, 'node') : ranges;
 };
 
 const UnitTable = () => {
@@ -49,19 +56,24 @@ const UnitTable = () => {
       [...unitLists.values()].some((list) => list.isRss) &&
       [...unitLists.values()].every((list) => list.isRss || list.lack),
   );
-  const freeColumns = useViewport().columns - (hasNodes ? 13 : 0);
-  const isWide = freeColumns >= 100;
+  const freeColumns = useViewport().columns - (hasNodes ? NODES_COLUMNS + 1 : 0);
+  const isWide = freeColumns >= DESCRIPTION_FROM_COLUMNS;
   const markOf = (verdict?: Verdict) => (verdict ? theme.glyph(verdict) : theme.symbols.dot);
   const tone = ({ listed }: UnitRow) => unitVerdict(listed) ?? 'faint';
   const sinceText = ({ listed: { sinceMs } }: UnitRow) => sinceMs && formatAge(nowMs - sinceMs);
   const cpuCurve = ({ listed: { cpu: values } }: UnitRow) =>
-    values && curve({ values, top: Math.max(30, ...values) }, { columns: values.length, rows: 1 }, theme);
+    values &&
+    curve(
+      { values, top: Math.max(CPU_SCALE_MIN_PERCENT, ...values) },
+      { columns: values.length, rows: 1 },
+      theme,
+    );
   const columns: Columns<UnitRow> = [
     { width: 1, tone, cell: ({ listed }) => markOf(unitVerdict(listed)) },
     { title: 'UNIT', width: isWide ? 32 : undefined, minWidth: NAME_MIN_COLUMNS, cell: nameCell },
     { title: 'STATE', width: 14, tone, cell: (row) => stateText(row, nowMs) },
-    hasNodes && { title: 'NODES', width: 12, cell: nodesText },
-    freeColumns >= 76 && { width: 8, align: 'right', tone: 'ok', cell: cpuCurve },
+    hasNodes && { title: 'NODES', width: NODES_COLUMNS, cell: nodesText },
+    freeColumns >= CURVE_FROM_COLUMNS && { width: 8, align: 'right', tone: 'ok', cell: cpuCurve },
     { title: 'CPU', width: 5, align: 'right', cell: cpuText },
     { title: isRss ? 'RSS' : 'MEMORY', width: 8, gap: 2, align: 'right', cell: memoryText },
     { title: 'SINCE', width: 7, tone: 'faint', cell: sinceText },
@@ -86,17 +98,19 @@ const gapsOf = (state: AppState): string => {
       (isCut ? 'too many units to show all' : isRss && 'memory is summed from the processes on these nodes')
     );
   });
-  const named = [...gaps].flatMap(([reason, nodes]) => (reason ? `${reason}: ${listNodes(nodes)}` : []));
-  return [...(state.fleet ? ['only the nodes that you have opened are listed'] : []), ...named].join(' · ');
+  const gapTexts = [...gaps].flatMap(([reason, nodes]) => (reason ? `${reason}: ${listNodes(nodes)}` : []));
+  return [...(state.fleet ? ['only the nodes that you have opened are listed'] : []), ...gapTexts].join(
+    ' · ',
+  );
 };
 
 /** Until the journal answers, and while a recording is replayed, this shows the lines that were already collected. */
 const UnitLog = ({ node, listed }: UnitRow) => {
   const state = useAppState();
   const { lines = [], source } = state.unitLog ?? {};
-  const all = lines.length > 0 ? lines : logOf(state, node, listed.unit);
-  const last = condensedLog(all).slice(-useViewport().rows);
-  if (last.length > 0) return <LogLines lines={last} />;
+  const availableLines = lines.length > 0 ? lines : logOf(state, node, listed.unit);
+  const visibleLines = condensedLog(availableLines).slice(-useViewport().rows);
+  if (visibleLines.length > 0) return <LogLines lines={visibleLines} />;
   return <Label tone="faint"> {source?.state === 'live' ? 'No lines.' : source?.detail}</Label>;
 };
 
@@ -105,7 +119,7 @@ export const UnitsView = () => {
   const row = useSelector(selectedUnit);
   const gaps = useSelector(gapsOf);
   // The height is Infinity when the view is rendered as plain text, for a screen reader or a report.
-  const logRows = rows >= 12 && rows < Infinity ? Math.floor(rows * 0.3) - 1 : 0;
+  const logRows = rows >= LOG_FROM_ROWS && rows < Infinity ? Math.floor(rows * LOG_SHARE) - 1 : 0;
   return (
     <>
       <Region>

@@ -32,9 +32,9 @@ const stopNote = ({ kind, from }: StoppedUnit): string =>
   ({ runs: kind === 'step' ? 'first-boot step' : '', coming: 'starting now', unseen: 'no data' })[from];
 
 /** Combines nodes on which exactly the same happens. */
-const alikeCascades = (cascades: readonly Cascade[]) =>
+const groupEqualCascades = (cascades: readonly Cascade[]) =>
   [...Map.groupBy(cascades, (cascade) => JSON.stringify({ ...cascade, node: '' })).values()].flatMap(
-    (alike) => alike.slice(-1).map((cascade) => ({ cascade, nodes: alike.map(({ node }) => node) })),
+    (group) => group.slice(-1).map((cascade) => ({ cascade, nodes: group.map(({ node }) => node) })),
   );
 
 const STOP_COLUMNS: Columns<StoppedUnit> = [
@@ -44,15 +44,17 @@ const STOP_COLUMNS: Columns<StoppedUnit> = [
 
 /** "4 units stop on node02, in this order", "4 units per node stop on all 3 nodes, in this order" */
 const titleText = (units: number, nodes: readonly string[], total: number): string => {
-  const what = `${plural(units, 'unit')}${nodes.length > 1 ? ' per node' : ''}`;
-  const where = onNodes(nodes, total);
-  return units === 1 ? `${what} stops on ${where}` : `${what} stop on ${where}, in this order`;
+  const unitsText = `${plural(units, 'unit')}${nodes.length > 1 ? ' per node' : ''}`;
+  const nodesText = onNodes(nodes, total);
+  return units === 1
+    ? `${unitsText} stops on ${nodesText}`
+    : `${unitsText} stop on ${nodesText}, in this order`;
 };
 
 /** A section for each group of nodes on which the same happens. */
 const CascadeSections = ({ stop, cascades }: Pick<WhatIf, 'stop' | 'cascades'>) => {
   const total = useSelector(({ inventory }) => inventory.nodes.length);
-  return alikeCascades(cascades).map(({ cascade, nodes }) => (
+  return groupEqualCascades(cascades).map(({ cascade, nodes }) => (
     <Section key={cascade.node} title={titleText(cascade.stops.length, nodes, total)}>
       <StaticTable columns={STOP_COLUMNS} items={cascade.stops} />
       <ItemsField label="unaffected" items={cascade.stays.map(unitLabel)} />
@@ -76,7 +78,7 @@ const pageTitle = (stop: Stop): string =>
     ? `What if ${stop.service} stopped everywhere?`
     : `What if ${targetPhrase(stop)} stopped?`;
 
-const standingAfter = (change: QuorumChange): readonly [string, Tone] => {
+const quorumStatusAfter = (change: QuorumChange): readonly [string, Tone] => {
   const { was, becomes } = change;
   if (becomes === 'held') return ['holds', 'plain'];
   if (becomes === 'lost') return was === 'lost' ? ['already lost', 'down'] : ['LOST', 'strong'];
@@ -85,13 +87,13 @@ const standingAfter = (change: QuorumChange): readonly [string, Tone] => {
 
 const QuorumFields = ({ change }: { readonly change: QuorumChange }) => {
   const { service, before, during, expected, needed, becomes, leader } = change;
-  const [standing, tone] = standingAfter(change);
+  const [status, tone] = quorumStatusAfter(change);
   return (
     <>
       <Field
         label={service}
         tone={tone}
-      >{`${before} of ${expected} votes now, ${during} after the stop, ${needed} needed: ${standing}`}</Field>
+      >{`${before} of ${expected} votes now, ${during} after the stop, ${needed} needed: ${status}`}</Field>
       <Field label="">
         {leader && becomes !== 'lost' && `${leader} leads now: the others elect a new leader`}
       </Field>
@@ -107,7 +109,7 @@ const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
     <Section title="Still running, but unable to work">
       {[...groups].map(([key, group]) => {
         const { service = '', without } = group[0] ?? {};
-        const where = onNodes(
+        const nodesText = onNodes(
           group.map(({ node }) => node),
           services.get(service)?.instances.length ?? 0,
         );
@@ -115,7 +117,7 @@ const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
           <Field
             key={key}
             label={service}
-          >{`${where}: ${service === without ? 'no quorum' : `without ${without}`}`}</Field>
+          >{`${nodesText}: ${service === without ? 'no quorum' : `without ${without}`}`}</Field>
         );
       })}
     </Section>

@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { withConfigurations } from '../../../src/discovery/configuration.ts';
 import { describe } from '../../../src/discovery/describe.ts';
-import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { draftOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import { placeholderUnit } from '../../../src/discovery/node-answers.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { configuredNode, shownUnit } from '../../helpers/configured-node.ts';
 
 const running = (name: string): FoundUnit => ({

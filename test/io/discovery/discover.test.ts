@@ -1,7 +1,7 @@
 /** Finds a cluster in answers that change while it is asked. */
 import { expect, it } from 'vitest';
 import { discover } from '../../../src/discovery/discover.ts';
-import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { discover } from '../../../src/discovery/discover.ts';
-import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';

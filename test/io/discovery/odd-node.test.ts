@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { describe } from '../../../src/discovery/describe.ts';
 import { discover } from '../../../src/discovery/discover.ts';
-import { type DiscoveryResult, modelNode } from '../../../src/discovery/write-files.ts';
+import { type DiscoveryResult, modelNode } from '../../../src/discovery/discovery-result.ts';
 import type { Prober } from '../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 

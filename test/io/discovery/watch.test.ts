@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { discover } from '../../../src/discovery/discover.ts';
-import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import type { Config } from '../../../src/config/types.ts';
 import type { ClusterNode } from '../../../src/model/inventory.ts';
 import { formatProblems } from '../../../src/model/problem.ts';

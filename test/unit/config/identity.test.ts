@@ -7,7 +7,8 @@ import { maintenanceIn } from '../../../src/act/audit/maintenance.ts';
 import { identityIn, isOfCluster } from '../../../src/act/audit/model.ts';
 import { readAudit } from '../../../src/act/audit/read.ts';
 import { keepIdentity } from '../../../src/config/identity.ts';
-import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
 

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
 
 /** Each node as `name address ssh tags`, or the problems. */

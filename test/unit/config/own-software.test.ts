@@ -4,11 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { knownSoftware, learnSoftware } from '../../../src/config/topology/known.ts';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { configurationText, type DiscoveryResult } from '../../../src/discovery/write-files.ts';
+import { configurationText } from '../../../src/discovery/write-files.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
 import { shop } from '../discovery/shop.ts';
 

@@ -3,7 +3,8 @@ import { chmodSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadConfig } from '../../../src/config/load.ts';
+import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { recordTrust } from '../../../src/config/trust.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
 import { createTestCa } from '../../helpers/tls.ts';

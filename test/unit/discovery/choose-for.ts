@@ -1,7 +1,8 @@
 /** Chooses the checks of known software that listens on one port of this host. */
 
 import { knownSoftware } from '../../../src/config/topology/known.ts';
-import { type ChosenCheck, chooseChecks } from '../../../src/discovery/choose-checks.ts';
+import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
+import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';

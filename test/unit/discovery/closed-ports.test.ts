@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChosenCheck } from '../../../src/discovery/choose-checks.ts';
+import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { markClosed, withOddOneOut } from '../../../src/discovery/closed-ports.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { ProbeFailureKind } from '../../../src/model/observation.ts';

@@ -1,10 +1,11 @@
 /** Which ports are watched beside the checks of the services, and what later runs miss. */
 import { expect, it } from 'vitest';
-import type { ChosenCheck } from '../../../src/discovery/choose-checks.ts';
+import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { doorsOf, portsIn } from '../../../src/discovery/doors.ts';
-import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { draftOf } from '../../../src/discovery/draft.ts';
 import { withMemory } from '../../../src/discovery/memory.ts';
 import { type FoundSockets, openPort, runningUnit } from '../../../src/discovery/node-answers.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { userUnit } from '../../../src/model/topology/service-units.ts';
 import { shop } from './shop.ts';
 

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
+import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { parseSockets, parseUnits, parseUserUnits } from '../../../src/discovery/node-answers.ts';
-import { type DiscoveryResult, nodeEntries, topologyText } from '../../../src/discovery/write-files.ts';
+import { topologyText } from '../../../src/discovery/write-files.ts';
 import { cases } from '../../helpers/cases.ts';
 import { shop } from './shop.ts';
 

@@ -1,6 +1,7 @@
 /** Builds the answers of a node by hand. A unit is a running, enabled service in /etc unless its properties differ. */
-import type { NodeFindings } from '../../../src/discovery/draft.ts';
+
 import { parseSockets, parseUnits } from '../../../src/discovery/node-answers.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 
 export type Properties = Readonly<Record<string, string | number>>;
 

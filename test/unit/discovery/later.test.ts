@@ -1,10 +1,10 @@
 /** What a console keeps of a node's later answers, for months. */
 import { expect, it } from 'vitest';
-import type { NodeFindings } from '../../../src/discovery/draft.ts';
-import { placesOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import { withinCluster, withLater } from '../../../src/discovery/later.ts';
 import { type FoundSockets, parseUnits, runningUnit } from '../../../src/discovery/node-answers.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { placesOf } from '../../../src/discovery/node-findings.ts';
 
 const running = (...units: readonly string[]): readonly FoundUnit[] => {
   const blocks = units.map((unit) =>

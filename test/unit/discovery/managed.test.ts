@@ -1,10 +1,10 @@
 /** What is found of a unit that Pacemaker places. systemd lists it only where it runs or has failed. */
 import { expect, it } from 'vitest';
 import { describe } from '../../../src/discovery/describe.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, withMemory } from '../../../src/discovery/memory.ts';
 import { parseUnits } from '../../../src/discovery/node-answers.ts';
-import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
 
 const block = (name: string, ...lines: readonly string[]): string =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=simple', ...lines, ''].join('\n');

@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { ChosenCheck } from '../../../src/discovery/choose-checks.ts';
+import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { describe } from '../../../src/discovery/describe.ts';
+import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, memorySchema, withMemory } from '../../../src/discovery/memory.ts';
 import { remember } from '../../../src/discovery/memory-file.ts';
-import type { DiscoveryResult } from '../../../src/discovery/write-files.ts';
 import { shop } from './shop.ts';
 
 const DAY_MS = 24 * 3_600_000;

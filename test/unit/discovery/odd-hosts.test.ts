@@ -1,10 +1,12 @@
 /** What is found on hosts that differ from those of the shop: the answers are built by hand. */
 import { describe, expect, it } from 'vitest';
-import { lastingPorts } from '../../../src/discovery/choose-checks.ts';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
-import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
+import { draftOf } from '../../../src/discovery/draft.ts';
 import { connectionsLine } from '../../../src/discovery/node-answers.ts';
-import { configurationText, type DiscoveryResult, nodeEntries } from '../../../src/discovery/write-files.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { lastingPorts } from '../../../src/discovery/port-rules.ts';
+import { configurationText } from '../../../src/discovery/write-files.ts';
 import { host, listens, type Properties } from './host.ts';
 
 const namesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);

@@ -1,9 +1,10 @@
 /** Discovery of the boot steps of a cluster, and of the units that its boot pulls in. */
 import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
-import { draftOf, type NodeFindings } from '../../../src/discovery/draft.ts';
+import { draftOf } from '../../../src/discovery/draft.ts';
 import { asReplacement } from '../../../src/discovery/later.ts';
 import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { isBooting } from '../../../src/discovery/settling.ts';
 import { host, type Properties, unitsText } from './host.ts';
 

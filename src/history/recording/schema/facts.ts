@@ -1,4 +1,4 @@
-/** The schemas for the state in a recording: the facts, the memory between judgements, and rollouts. */
+/** The schemas for the state in a recording: the facts, the memory between evaluations, and rollouts. */
 import * as z from 'zod';
 import { DETECTORS } from '../../../diagnose/detectors/list.ts';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
@@ -20,32 +20,32 @@ import {
   conditionsSchema,
   nodeAnswersSchema,
   recurrenceSchema,
-  resultSchema,
   snapshotSchema,
 } from '../../../model/observation.ts';
+import { resultSchema } from '../../../model/probe-result.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
 import { instanceIdSchema, mapOf, targetSchema } from '../../../model/schema.ts';
 import { lastRunSchema } from '../../../model/service-history.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();
-const maybe = number.optional();
+const optionalNumber = number.optional();
 
 /** One check. `results` are its distinct results, and the five fields after it are indexes into that list. */
 const checkFactsSchema = z.object({
   results: z.array(resultSchema),
-  last: maybe,
-  lastOk: maybe,
-  lastAnswer: maybe,
-  firstFailure: maybe,
-  lastFailure: maybe,
+  last: optionalNumber,
+  lastOk: optionalNumber,
+  lastAnswer: optionalNumber,
+  firstFailure: optionalNumber,
+  lastFailure: optionalNumber,
   failuresInRow: number,
   passesInRow: number,
   history: z.array(sampleSchema),
 });
 
-/** An older recording lacks the answers of newer collectors. */
-const latestAnswers = Object.fromEntries(
+/** An older recording lacks the responses of newer collectors. */
+const collectorResults = Object.fromEntries(
   ANSWER_NAMES.map((name) => [
     name,
     mapOf<string, unknown>(z.string(), nodeAnswersSchema.shape[name]).default(() => new Map()),
@@ -62,7 +62,7 @@ export const factsSchema = z.object({
   pushed: mapOf(z.string(), pushedSchema),
   conditions: mapOf(z.string(), conditionsSchema),
   hosts: mapOf(z.string(), hostHistorySchema),
-  ...latestAnswers,
+  ...collectorResults,
 });
 
 const seriesSchema = recurrenceSchema.extend({
@@ -71,32 +71,32 @@ const seriesSchema = recurrenceSchema.extend({
   nodes,
   services: z.array(z.string()),
   why: z.string(),
-  endedMs: maybe,
+  endedMs: optionalNumber,
 });
 
-const judged = { verdict: verdictSchema, sinceMs: number };
+const verdictFields = { verdict: verdictSchema, sinceMs: number };
 
-/** The state that a judgement takes from the one before. Everything else follows from the facts. */
+/** The state that an evaluation takes from the one before. Everything else follows from the facts. */
 export const memorySchema = z.object({
   series: z.array(seriesSchema).optional(),
   instances: z.array(
     z.object({
-      ...judged,
+      ...verdictFields,
       id: instanceIdSchema,
       service: z.string(),
       node: z.string(),
-      downSinceMs: maybe,
+      downSinceMs: optionalNumber,
       raft: raftRoleSchema.optional(),
-      raftSinceMs: maybe,
-      clusterSize: maybe,
+      raftSinceMs: optionalNumber,
+      clusterSize: optionalNumber,
       replica: replicaSchema.optional(),
-      provenMs: maybe,
+      provenMs: optionalNumber,
       wasNeverEnabled: z.boolean().optional(),
     }),
   ),
   services: z.array(
     z.object({
-      ...judged,
+      ...verdictFields,
       name: z.string(),
       quorum: quorumSchema.optional(),
       lastLeader: z.string().optional(),
@@ -105,17 +105,17 @@ export const memorySchema = z.object({
       placed: placedSchema.optional(),
       lacks: z.string().optional(),
       blockedBy: blockerSchema.optional(),
-      recovers: z.object({ after: z.string(), sinceMs: maybe }).optional(),
+      recovers: z.object({ after: z.string(), sinceMs: optionalNumber }).optional(),
     }),
   ),
   nodes: z.array(
     z.object({
-      ...judged,
+      ...verdictFields,
       name: z.string(),
       reachable: z.boolean(),
       power: z.enum(['stopping', 'booting']).optional(),
-      wokeMs: maybe,
-      refusingSinceMs: maybe,
+      wokeMs: optionalNumber,
+      refusingSinceMs: optionalNumber,
       steps: z.array(
         z.object({
           name: z.string(),

@@ -5,8 +5,8 @@ import native from '@homebridge/dbus-native/lib/message.js';
 /** The protocol allows 128 MiB; the answers expected here are far smaller than this. */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 const HEADER_BYTES = 16;
-const LITTLE = 0x6c;
-const BIG = 0x42;
+const LITTLE_ENDIAN = 0x6c;
+const BIG_ENDIAN = 0x42;
 const VERSION = 1;
 
 /** The bytes are not D-Bus, or exceed a limit. */
@@ -14,12 +14,16 @@ export class DbusError extends Error {}
 
 /** The length of the message that begins with these 16 bytes. Throws a DbusError. */
 const lengthOf = (header: Buffer): number => {
-  const [order, type = 0, , version] = header;
-  if ((order !== LITTLE && order !== BIG) || version !== VERSION || type === 0) {
+  const [byteOrder, type = 0, , version] = header;
+  if ((byteOrder !== LITTLE_ENDIAN && byteOrder !== BIG_ENDIAN) || version !== VERSION || type === 0) {
     throw new DbusError('the answer is not a D-Bus message');
   }
-  const read = (at: number): number => (order === LITTLE ? header.readUInt32LE(at) : header.readUInt32BE(at));
-  const length = HEADER_BYTES + Math.ceil(read(12) / 8) * 8 + read(4);
+  const read = (offset: number): number =>
+    byteOrder === LITTLE_ENDIAN ? header.readUInt32LE(offset) : header.readUInt32BE(offset);
+  const bodyBytes = read(4);
+  const headerFieldBytes = read(12);
+  // The header is padded to a multiple of eight bytes.
+  const length = HEADER_BYTES + Math.ceil(headerFieldBytes / 8) * 8 + bodyBytes;
   if (length > MESSAGE_BYTES_MAX) throw new DbusError(`a message of ${length} bytes was announced`);
   return length;
 };
@@ -27,30 +31,30 @@ const lengthOf = (header: Buffer): number => {
 /** Collects bytes and returns whole messages; holds at most one message and one chunk. */
 export class Frames {
   #chunks: Buffer[] = [];
-  #held = 0;
-  #wanted = HEADER_BYTES;
+  #bufferedBytes = 0;
+  #neededBytes = HEADER_BYTES;
 
   /** The messages that `chunk` completes. Throws a DbusError; after that nothing more can be read. */
   feed(chunk: Buffer): readonly Buffer[] {
     this.#chunks.push(chunk);
-    this.#held += chunk.length;
-    if (this.#held < this.#wanted) return [];
-    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#held);
+    this.#bufferedBytes += chunk.length;
+    if (this.#bufferedBytes < this.#neededBytes) return [];
+    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#bufferedBytes);
     const messages: Buffer[] = [];
-    let at = 0;
-    this.#wanted = HEADER_BYTES;
-    while (bytes.length - at >= HEADER_BYTES) {
-      const length = lengthOf(bytes.subarray(at, at + HEADER_BYTES));
-      if (bytes.length - at < length) {
-        this.#wanted = length;
+    let offset = 0;
+    this.#neededBytes = HEADER_BYTES;
+    while (bytes.length - offset >= HEADER_BYTES) {
+      const length = lengthOf(bytes.subarray(offset, offset + HEADER_BYTES));
+      if (bytes.length - offset < length) {
+        this.#neededBytes = length;
         break;
       }
-      messages.push(bytes.subarray(at, at + length));
-      at += length;
+      messages.push(bytes.subarray(offset, offset + length));
+      offset += length;
     }
-    const rest = bytes.subarray(at);
-    this.#chunks = rest.length === 0 ? [] : [rest];
-    this.#held = rest.length;
+    const remainder = bytes.subarray(offset);
+    this.#chunks = remainder.length === 0 ? [] : [remainder];
+    this.#bufferedBytes = remainder.length;
     return messages;
   }
 }
@@ -133,7 +137,7 @@ class BoundedBuffer extends DBusBuffer {
 }
 
 /** Turns all errors of the library and of Node into a DbusError. */
-const reading = <T>(read: () => T): T => {
+const withDbusErrors = <T>(read: () => T): T => {
   try {
     return read();
   } catch (error) {
@@ -152,34 +156,34 @@ const FIELD = {
   signature: 8,
 } as const;
 
-const text = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
-const number = (value: unknown): number | undefined => (typeof value === 'number' ? value : undefined);
+const asString = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+const asNumber = (value: unknown): number | undefined => (typeof value === 'number' ? value : undefined);
 
 /** Decodes the header of a whole message, as returned by `Frames`. Throws a DbusError. */
 export const decodeMessage = (bytes: Buffer): Message =>
-  reading(() => {
-    const buffer = new BoundedBuffer(bytes, 0, { littleEndian: bytes[0] === 0x6c });
+  withDbusErrors(() => {
+    const buffer = new BoundedBuffer(bytes, 0, { littleEndian: bytes[0] === LITTLE_ENDIAN });
     const [, type, , , , serial, fields] = buffer.read('yyyyuua(yv)');
-    const known = new Map<unknown, unknown>();
-    for (const field of Array.isArray(fields) ? fields : []) known.set(field[0], field[1]?.[1]?.[0]);
-    const signature = text(known.get(FIELD.signature)) ?? '';
+    const headerFields = new Map<unknown, unknown>();
+    for (const field of Array.isArray(fields) ? fields : []) headerFields.set(field[0], field[1]?.[1]?.[0]);
+    const signature = asString(headerFields.get(FIELD.signature)) ?? '';
     return {
-      type: number(type) ?? 0,
-      serial: number(serial) ?? 0,
-      path: text(known.get(FIELD.path)),
-      interface: text(known.get(FIELD.interface)),
-      member: text(known.get(FIELD.member)),
-      errorName: text(known.get(FIELD.errorName)),
-      replySerial: number(known.get(FIELD.replySerial)),
-      sender: text(known.get(FIELD.sender)),
+      type: asNumber(type) ?? 0,
+      serial: asNumber(serial) ?? 0,
+      path: asString(headerFields.get(FIELD.path)),
+      interface: asString(headerFields.get(FIELD.interface)),
+      member: asString(headerFields.get(FIELD.member)),
+      errorName: asString(headerFields.get(FIELD.errorName)),
+      replySerial: asNumber(headerFields.get(FIELD.replySerial)),
+      sender: asString(headerFields.get(FIELD.sender)),
       body: () =>
-        reading(() => {
+        withDbusErrors(() => {
           if (signature === '') return [];
           if (signature.length > SIGNATURE_MAX) throw new DbusError('a signature that is too long');
-          const at = buffer.pos;
+          const offset = buffer.pos;
           buffer.align(3);
           const body = buffer.read(signature);
-          buffer.pos = at;
+          buffer.pos = offset;
           return body;
         }),
     };

@@ -1,4 +1,8 @@
-/** Keys that change the cluster, after a confirmation. */
+/**
+ * The rows of the key table that change the cluster, after a confirmation. A verb is a kind of action, such as
+ * restart. A row's `enabled` returns true or the reason why the key is disabled, and a row without `chords` is only in
+ * the command palette.
+ */
 
 import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { REBOOT } from '../../../model/actions/own-command.ts';
@@ -19,25 +23,25 @@ import { jobRequest, mayRunJob } from '../../unit-commands.ts';
 import { acting, type KeyRow, LISTS } from '../binding.ts';
 import { needsFix, needsTarget, shellDialog, stepRequest } from '../conditions.ts';
 
-const ROWS = [...LISTS, 'first-boot', 'detail'] as const;
+const VIEWS_WITH_TARGETS = [...LISTS, 'first-boot', 'detail'] as const;
 
-const plan = (state: AppState, request: PlanRequest | undefined): Change =>
+const requestPlan = (state: AppState, request: PlanRequest | undefined): Change =>
   request === undefined ? state : withPlanRequest(state, request);
 
 /** Builds the row of a verb, which has no default key. The verb is disabled in read-only mode or without a target. */
-const verb = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
+const verbKey = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
   chords: [],
   command,
-  scopes: ROWS,
+  scopes: VIEWS_WITH_TARGETS,
   title: verbPhrase(command),
   help: `${help} Asks first.`,
   risk: true,
   enabled: (state) => needsTarget(state, command),
-  run: (state) => plan(state, requestFor(state, command)),
+  run: (state) => requestPlan(state, requestFor(state, command)),
 });
 
 /** On a node, a plain "restart" could be taken for a reboot. */
-const actTitle = (state: AppState): string => {
+const defaultActionTitle = (state: AppState): string => {
   if (jobRequest(state)) return 'run now';
   const phrase = verbPhrase(rowVerb(state));
   return phrase === 'restart' && refOf(selectedSubject(state))?.kind === 'node' ? 'restart services' : phrase;
@@ -58,14 +62,14 @@ export const ACTING_KEYS = [
   {
     chords: ['r'],
     command: 'act',
-    scopes: ROWS,
+    scopes: VIEWS_WITH_TARGETS,
     title: 'restart',
     help: 'Restart the selected row, or do what it needs instead: start, rerun, bring up or thaw it. On a timer: run its job now. The footer names the verb. Asks first.',
     risk: true,
     footer: true,
-    titleNow: actTitle,
+    titleNow: defaultActionTitle,
     enabled: (state) => mayRunJob(state) ?? needsTarget(state, rowVerb(state)),
-    run: (state) => plan(state, jobRequest(state) ?? requestFor(state, rowVerb(state))),
+    run: (state) => requestPlan(state, jobRequest(state) ?? requestFor(state, rowVerb(state))),
   },
   {
     chords: ['enter'],
@@ -81,31 +85,31 @@ export const ACTING_KEYS = [
 
 /** Less frequent actions, most of them only in the palette. */
 export const SELDOM_KEYS = [
-  verb(
+  verbKey(
     'restart',
     'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
   ),
-  verb('rerun', 'Run a first-boot step, or the job of a timer, again.'),
-  verb('bring-up', 'Start every service that should run on this node and is down.'),
-  verb(
+  verbKey('rerun', 'Run a first-boot step, or the job of a timer, again.'),
+  verbKey('bring-up', 'Start every service that should run on this node and is down.'),
+  verbKey(
     'start',
     'Start the selected service or step, or all services of the node that are down. Clears their failed state first.',
   ),
-  verb(
+  verbKey(
     'stop',
     'Stop the selected service, or all services of the node, and every service that requires them.',
   ),
-  verb(
+  verbKey(
     'reset-failed',
     'Clear the failed state of the selected service or step, or of the whole node (systemctl reset-failed).',
   ),
-  verb(
+  verbKey(
     'reload',
     'Let the selected service read its configuration again. On the row of a service: all its nodes, one at a time, until one fails.',
   ),
-  verb('kill', 'End all processes of the selected service with SIGKILL.'),
-  verb('thaw', 'Let the selected service go on, if it is frozen or suspended.'),
-  verb(
+  verbKey('kill', 'End all processes of the selected service with SIGKILL.'),
+  verbKey('thaw', 'Let the selected service go on, if it is frozen or suspended.'),
+  verbKey(
     'daemon-reload',
     'Let systemd read its unit files again, on the selected node or on the nodes of the selected service.',
   ),
@@ -139,7 +143,7 @@ export const SELDOM_KEYS = [
   {
     chords: [],
     command: 'shell',
-    scopes: [...ROWS, 'steps', 'what-if'],
+    scopes: [...VIEWS_WITH_TARGETS, 'steps', 'what-if'],
     title: 'shell',
     help: 'Open a shell on this node; exit returns here. Asks first.',
     risk: true,

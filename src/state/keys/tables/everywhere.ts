@@ -1,4 +1,8 @@
-/** Keys that work in every view. */
+/**
+ * The rows of the key table that work in all or most views: navigation, pausing, quitting, and moving through the
+ * past, which is a recording of the cluster. A row's `enabled` returns true or the reason why the key is disabled, and
+ * a row without `chords` is only in the command palette.
+ */
 
 import { verbPhrase } from '../../../model/actions/action-name.ts';
 import { canLogInAgain } from '../../../model/lookup.ts';
@@ -42,15 +46,15 @@ const moveKey = <const Name extends string>(
   run: KeyRow['run'],
 ): KeyRow<Name> => ({ chords, command, kind: 'move', scopes: ['view'], title, help, run });
 
-const travel = (to: Destination) => (state: AppState) => withEffect(state, { kind: 'travel', to });
+const goToTime = (to: Destination) => (state: AppState) => withEffect(state, { kind: 'travel', to });
 
 const needsPast = ({ mode }: AppState): true | string =>
   mode.source === 'past' || 'the present is shown; {change-before} goes back in time';
 
 /** Goes one step back. When nothing else is left to close, that step leads from the past to now. */
 const goBack = (state: AppState): Change => {
-  const after = back(state);
-  return after === state && state.now !== undefined ? travel('now')(state) : after;
+  const nextState = back(state);
+  return nextState === state && state.now !== undefined ? goToTime('now')(state) : nextState;
 };
 
 /** Resumes a paused screen first, so that nobody pauses or resumes a rollout based on outdated data. */
@@ -112,7 +116,7 @@ export const EVERYWHERE_KEYS = [
     enabled: needsRecording,
     run: (state) => {
       const event = selectedEvent(state);
-      return travel(event === undefined ? 'change-before' : { beforeMs: event.atMs })(state);
+      return goToTime(event === undefined ? 'change-before' : { beforeMs: event.atMs })(state);
     },
   },
   {
@@ -125,7 +129,7 @@ export const EVERYWHERE_KEYS = [
     footer: 'past',
     past: true,
     enabled: needsPast,
-    run: travel('change-after'),
+    run: goToTime('change-after'),
   },
   {
     chords: [],
@@ -135,7 +139,7 @@ export const EVERYWHERE_KEYS = [
     help: 'Show what came first: the moment when the present trouble began, or the last one. {change-after} then shows what followed, change by change.',
     footer: 'past',
     enabled: needsRecording,
-    run: travel('beginning'),
+    run: goToTime('beginning'),
   },
   {
     chords: [],
@@ -147,7 +151,7 @@ export const EVERYWHERE_KEYS = [
     past: true,
     enabled: needsPast,
     titleNow: ({ mode, now }) => mode.source === 'past' && now === undefined && 'end',
-    run: travel('now'),
+    run: goToTime('now'),
   },
   {
     chords: [],

@@ -1,4 +1,7 @@
-/** Keys of the logs view, and the key that opens it. */
+/**
+ * The rows of the key table for the logs view, and the key that opens it. A row's `enabled` returns true or the reason
+ * why the key is disabled, and a row without `chords` is only in the command palette.
+ */
 import { nextPriority } from '../../../logs/filter-rows.ts';
 import { SEARCH_HOURS } from '../../../logs/model.ts';
 import { rowLine } from '../../../logs/text.ts';
@@ -21,14 +24,14 @@ import { acting, type KeyRow, LISTS, type Scope } from '../binding.ts';
 const needsSearch = (state: AppState): true | string =>
   state.logs === undefined || state.logs.search.text !== '' ? true : 'search for something first';
 
-const isNoSearch = ({ logs }: AppState): boolean => logs?.mode !== 'search';
+const isUnitLog = ({ logs }: AppState): boolean => logs?.mode !== 'search';
 
-const needsUnits = (state: AppState): true | string =>
-  isNoSearch(state) || 'this does not apply to a search of all journals';
+const needsUnitLog = (state: AppState): true | string =>
+  isUnitLog(state) || 'this does not apply to a search of all journals';
 
-const needsRuns = (state: AppState): true | string => {
+const needsKnownRuns = (state: AppState): true | string => {
   const { logs } = state;
-  if (logs === undefined || logs.mode === 'run' || logs.mode === 'search') return needsUnits(state);
+  if (logs === undefined || logs.mode === 'run' || logs.mode === 'search') return needsUnitLog(state);
   return (
     runParts(state, logs.subject).length > 0 ||
     'the current run is not known, because there is no data from systemd'
@@ -115,8 +118,8 @@ export const LOGS_KEYS = [
     title: 'previous boot',
     help: 'Show the end of the previous boot, or follow this boot again.',
     footer: true,
-    when: isNoSearch,
-    enabled: needsUnits,
+    when: isUnitLog,
+    enabled: needsUnitLog,
     titleNow: ({ logs }) => logs?.mode === 'previous' && 'this boot',
     run: (state, { subject, mode }) =>
       startReading(state, subject, mode === 'previous' ? 'boot' : 'previous'),
@@ -127,8 +130,8 @@ export const LOGS_KEYS = [
     title: 'this run',
     help: "Show only the current run of each unit, with systemd's messages about it, or the whole boot again.",
     footer: true,
-    when: isNoSearch,
-    enabled: needsRuns,
+    when: isUnitLog,
+    enabled: needsKnownRuns,
     titleNow: ({ logs }) => logs?.mode === 'run' && 'whole boot',
     run: (state, { subject, mode }) => startReading(state, subject, mode === 'run' ? 'boot' : 'run'),
   }),
@@ -168,7 +171,7 @@ export const LOGS_KEYS = [
     title: 'all journals',
     help: `Search the last ${SEARCH_HOURS} hours of the journals of all nodes for this text: all units, and the kernel.`,
     footer: true,
-    when: isNoSearch,
+    when: isUnitLog,
     run: (state, logs) => searchNodes(state, logs.search.text),
   }),
   searchKey({

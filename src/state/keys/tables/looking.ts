@@ -1,4 +1,7 @@
-/** Keys that open, filter and arrange rows. */
+/**
+ * The rows of the key table that open, filter and arrange the entries of a list. A row's `enabled` returns true or the
+ * reason why the key is disabled, and a row without `chords` is only in the command palette.
+ */
 
 import { UNIT_SORTS } from '../../../model/unit-list.ts';
 import { isUnfolded, matrixRows } from '../../boot.ts';
@@ -55,7 +58,8 @@ export const LOOKING_KEYS = [
     titleNow: (state) => {
       const id = selectedRow(state);
       const row = matrixRows(state).find((one) => one.id === id);
-      return row === undefined ? 'open' : isUnfolded(state, row) && 'fold';
+      if (row === undefined) return 'open';
+      return isUnfolded(state, row) && 'fold';
     },
     run: toggle,
   },
@@ -135,9 +139,9 @@ export const LOOKING_KEYS = [
     help: 'Mark or unmark the selected service, or all services of the row. {act} and the verbs of the palette then act on all marked services.',
     enabled: (state) => markableIds(state).length > 0 || 'choose a service or a node first',
     run: (state) => {
-      const below = new Set(markableIds(state));
+      const ids = new Set(markableIds(state));
       const { marks } = state.ui;
-      return withUi(state, { marks: below.isSubsetOf(marks) ? marks.difference(below) : marks.union(below) });
+      return withUi(state, { marks: ids.isSubsetOf(marks) ? marks.difference(ids) : marks.union(ids) });
     },
   },
   {

@@ -1,6 +1,6 @@
 /** Tests how often a plain TCP check connects, with a real port and the real `ss` of this machine behind ssh. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { targetOf } from '../../../../src/discovery/choose-checks.ts';
+import { targetOf } from '../../../../src/discovery/chosen-check.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';

@@ -1,0 +1,211 @@
+/**
+ * Probes the discovered services to choose their health checks, and stores the results in the state of discovery. A
+ * check is provisional until it has passed once.
+ */
+
+import type { NodeName } from '../model/inventory.ts';
+import { remoteCommand } from '../model/text/shell-quote.ts';
+import { systemdName, unitSet } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
+import type { Prober } from '../observe/checks/prober.ts';
+import { linesOf } from '../observe/systemd/parts.ts';
+import { ABANDONED_COMMAND } from '../observe/systemd/unused-ports.ts';
+import { chooseAmong } from './choose-checks.ts';
+import { chooseCommands } from './choose-commands.ts';
+import { chooseSites } from './choose-sites.ts';
+import { type AskedNode, type ChosenCheck, targetOf } from './chosen-check.ts';
+import { markClosed, withOddOneOut } from './closed-ports.ts';
+import { type DiscoveryResult, modelNode, portsInstead } from './discovery-result.ts';
+import type { DiscoveryState } from './discovery-state.ts';
+import { currentDiscoveryResult, currentFindings } from './discovery-state.ts';
+import { portKey, portsIn, tryPort } from './doors.ts';
+import type { DraftService } from './draft.ts';
+import { askGroup, type GroupAnswer } from './groups.ts';
+import { avoidingHeldPorts } from './held-ports.ts';
+import type { SeenPort } from './node-answers.ts';
+import { summaryOf } from './port-probing.ts';
+import { runAndParse } from './read-nodes.ts';
+import { isBooting } from './settling.ts';
+
+/** Returns the prober for the ports of a unit. `unitNode` is its node, for targets that name none. */
+const proberFor = (
+  { options, findingsByNode }: DiscoveryState,
+  unitName: UnitName,
+  unitNode?: NodeName,
+): Prober => {
+  const unitOn = (node: NodeName) =>
+    findingsByNode.get(unitNode ?? node)?.units.find(({ unit }) => unit === unitName);
+  return {
+    ...options.prober,
+    probe: (target, signal) => options.prober.probe(target, signal, unitOn(target.node)),
+  };
+};
+
+/** Returns the nodes that run the service. */
+const membersOf = (state: DiscoveryState, service: DraftService): readonly AskedNode[] =>
+  currentFindings(state)
+    .filter(({ node }) => service.ports.has(node))
+    .map(({ node, address }) => ({
+      node,
+      host: address,
+      via: state.options.nodes().find(({ name }) => name === node)?.via,
+    }));
+
+/** Queries each member for its group, such as its Patroni cluster, unless it has been queried already. */
+const queryGroups = async (state: DiscoveryState, service: DraftService): Promise<void> => {
+  const { options, checks, memberships, failedGroupQueries } = state;
+  const { name, unit, ports, isUnplaced } = service;
+  if (service.known?.group === undefined || (ports.size < 2 && !isUnplaced)) return;
+  const groupByNode = memberships.get(unit.unit) ?? new Map<NodeName, GroupAnswer>();
+  const members = membersOf(state, service).filter(
+    ({ node }) => !groupByNode.has(node) && !failedGroupQueries.has(`${node} ${unit.unit}`),
+  );
+  const responses = await Promise.all(
+    members.map((member) => {
+      const overrides = portsInstead(service, member.node, checks);
+      const portOf = (port: number): number => overrides?.get(port) ?? port;
+      return askGroup(
+        service,
+        checks.get(name) ?? [],
+        member,
+        portOf,
+        proberFor(state, unit.unit),
+        options.signal,
+      );
+    }),
+  );
+  members.forEach(({ node }, index) => {
+    const response = responses[index];
+    if (response === undefined) failedGroupQueries.add(`${node} ${unit.unit}`);
+    else groupByNode.set(node, response);
+  });
+  memberships.set(unit.unit, groupByNode);
+};
+
+/** Makes the next round repeat the group queries that have failed on these nodes. */
+export const forgetFailedGroupQueries = (state: DiscoveryState, nodes: Iterable<NodeName>): void => {
+  for (const node of nodes)
+    for (const unit of state.memberships.keys()) state.failedGroupQueries.delete(`${node} ${unit}`);
+};
+
+/** Joins both lists, without the TCP checks of ports on which a site is checked on every node. */
+const mergeSiteChecks = (
+  siteChecks: readonly ChosenCheck[],
+  portChecks: readonly ChosenCheck[],
+): readonly ChosenCheck[] => {
+  const sitePorts = siteChecks.flatMap(({ check, isOff }) => (check.nodes || isOff ? [] : check.port));
+  return [
+    ...siteChecks,
+    ...portChecks.filter(({ check }) => check.kind !== 'tcp' || !sitePorts.includes(check.port)),
+  ];
+};
+
+/** Chooses the checks of a service's sites, ports and commands. `firstMember` is the member that is probed first. */
+const probeForChecks = async (
+  state: DiscoveryState,
+  service: DraftService,
+  firstMember: AskedNode,
+  members: readonly AskedNode[],
+): Promise<readonly ChosenCheck[]> => {
+  const { signal } = state.options;
+  const prober = proberFor(state, service.unit.unit);
+  const probedService: DraftService = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
+  const choosePortChecks = (portProber: Prober) =>
+    chooseAmong(probedService, firstMember, members, portProber, signal);
+  const listQueues = (node: NodeName) =>
+    runAndParse(state.options, node, remoteCommand(ABANDONED_COMMAND), linesOf);
+  const [siteChecks, portChecks] = await Promise.all([
+    chooseSites(service, members, currentFindings(state), (member, check) =>
+      prober.probe(targetOf(service.name, member, check), signal),
+    ),
+    // An unknown program may hold a port only as a lock. If known software accepts no connections, it hangs.
+    service.known ? choosePortChecks(prober) : avoidingHeldPorts(prober, listQueues, choosePortChecks),
+  ]);
+  const networkChecks = await markClosed(
+    service,
+    firstMember.node,
+    mergeSiteChecks(siteChecks, portChecks),
+    currentFindings(state),
+    (target) => prober.probe(target, signal),
+  );
+  return [...networkChecks, ...(await chooseCommands(service, firstMember, networkChecks, prober, signal))];
+};
+
+/** A provisional choice does not replace a check that has passed, because the service may have just begun to fail. */
+const shouldReplace = (oldChecks: readonly ChosenCheck[], newChecks: readonly ChosenCheck[]): boolean => {
+  const hasConfirmedCheck = newChecks.some(({ isProvisional }) => !isProvisional);
+  const isNoWorse =
+    newChecks.length > 0 && oldChecks.every(({ isProvisional, isOff }) => isProvisional || isOff);
+  return hasConfirmedCheck || isNoWorse || oldChecks.length === 0;
+};
+
+/** Chooses and stores the checks of a service, unless all of its ports have been probed before. */
+const updateChecks = async (state: DiscoveryState, service: DraftService): Promise<void> => {
+  const { name } = service;
+  const members = membersOf(state, service);
+  const firstMember = members.find(({ node }) => node === modelNode(service));
+  // Each node of a web server may serve other sites.
+  const webServerNodes = service.known?.configuration ? service.ports.keys() : [];
+  const targets = new Set([...[...service.ports.values()].flat(), ...webServerNodes]);
+  const earlierTargets = state.probedTargets.get(name);
+  if (firstMember === undefined || (earlierTargets !== undefined && targets.isSubsetOf(earlierTargets)))
+    return;
+  state.probedTargets.set(name, targets);
+  const newChecks = await probeForChecks(state, service, firstMember, members);
+  if (shouldReplace(state.checks.get(name) ?? [], newChecks)) state.checks.set(name, newChecks);
+};
+
+/** Repeats each provisional check once, and has the service's checks chosen again if a response has changed. */
+export const retryProvisionalChecks = async (state: DiscoveryState, service: DraftService): Promise<void> => {
+  const { name, unit } = service;
+  const hasChanged = async ({ check, response }: ChosenCheck): Promise<boolean> => {
+    const member = membersOf(state, service).find(
+      ({ node }) => node === (check.nodes?.[0] ?? modelNode(service)),
+    );
+    if (response === undefined || member === undefined) return true;
+    const result = await proberFor(state, unit.unit).probe(
+      targetOf(name, member, check),
+      state.options.signal,
+    );
+    return summaryOf(result) !== response;
+  };
+  const provisionalChecks = (state.checks.get(name) ?? []).filter(({ isProvisional }) => isProvisional);
+  if (!(await Promise.all(provisionalChecks.map(hasChanged))).includes(true)) return;
+  state.probedTargets.delete(name);
+  state.hasChanges = true;
+};
+
+/** Probes the listening ports that are new, and returns all ports that have been seen so far. */
+const updateSeenPorts = async (
+  state: DiscoveryState,
+  discovery: DiscoveryResult,
+): Promise<readonly SeenPort[]> => {
+  const { options, seenPorts } = state;
+  const ignoredUnits = unitSet(options.ignored?.() ?? []);
+  const updates = portsIn(discovery).map(async (candidate) => {
+    const { node, unit, isCalled } = candidate;
+    const key = portKey(candidate);
+    const port =
+      seenPorts.get(key) ?? (await tryPort(candidate, proberFor(state, unit, node), options.signal));
+    seenPorts.set(key, { ...port, node, isCalled: port.isCalled || isCalled });
+  });
+  await Promise.all(updates);
+  return [...seenPorts.values()].filter(({ unit }) => !ignoredUnits.has(systemdName(unit)));
+};
+
+/** Runs one round of probes, and returns the result of discovery so far. */
+export const probeServices = async (
+  state: DiscoveryState,
+  services: readonly DraftService[],
+): Promise<DiscoveryResult> => {
+  const { checks } = state;
+  await Promise.all(
+    services.map((service) => updateChecks(state, service).then(() => queryGroups(state, service))),
+  );
+  // The members of one service may turn out to belong to several groups, which have no checks yet.
+  const discovery = currentDiscoveryResult(state);
+  await Promise.all(discovery.draft.services.map((service) => updateChecks(state, service)));
+  // A port that is open only during the boot must not be reported as closed afterwards.
+  const ports = discovery.nodes.some(isBooting) ? [] : await updateSeenPorts(state, { ...discovery, checks });
+  return { ...discovery, ports, checks: withOddOneOut(discovery.draft.services, checks) };
+};

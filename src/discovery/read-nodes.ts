@@ -1,0 +1,146 @@
+/** Reads the findings of each node (its units and sockets) over ssh, and stores them in the state of discovery. */
+
+import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { unitSet } from '../model/topology/service-units.ts';
+import { shellOn } from '../observe/systemd/shell.ts';
+import { withConfigurations } from './configuration.ts';
+import type { DiscoverOptions, DiscoveryState, NodeToDiscover } from './discovery-state.ts';
+import { currentFindings } from './discovery-state.ts';
+import type { FoundUnit } from './found-unit.ts';
+import { isCounted, joined } from './later.ts';
+import type { Ends } from './node-answers.ts';
+import {
+  connectionsLine,
+  openPort,
+  parseConnections,
+  parseSockets,
+  parseUnits,
+  parseUserUnits,
+  runningUnit,
+  socketsLine,
+  unitsLine,
+  userUnitsLine,
+} from './node-answers.ts';
+import type { NodeFindings } from './node-findings.ts';
+
+/** The timeout of a command, including the login. Some hosts have hundreds of units. */
+const COMMAND_TIMEOUT_MS = 15_000;
+
+const MAX_OUTPUT_BYTES = 8 * 1024 ** 2;
+
+const PARSE_TIMEOUT_MS = 2000;
+
+/** Connections are listed for at most this many addresses of a node. A container proxy may add thousands at the end. */
+const MAX_ADDRESSES = 64;
+
+/** Closed connections are listed again at this interval of rounds, because there are few soon after a boot. */
+export const ROUNDS_PER_REFRESH = 5;
+
+/** Runs a command and parses its output; undefined if that is incomplete. Without `isShared`, it gets its own session. */
+export const runAndParse = async <T>(
+  { link, signal }: DiscoverOptions,
+  node: NodeName,
+  commandLine: string,
+  parse: (text: string) => T,
+  { isShared = true } = {},
+) => {
+  const limits = { timeoutMs: COMMAND_TIMEOUT_MS, maxBytes: MAX_OUTPUT_BYTES };
+  const output = await link(node)?.runLine(commandLine, { ...limits, signal, isShared });
+  if (output?.ok !== true || output.truncated) return undefined;
+  const isLong = output.stdout.length > SHORT_BYTES;
+  const parsed = tryRead(() => parse(output.stdout), isLong, PARSE_TIMEOUT_MS);
+  return parsed.ok ? parsed.value : undefined;
+};
+
+/** Reads the system and user units that are not ignored, with the configurations of web servers. */
+export const readNodeUnits = async (
+  options: DiscoverOptions,
+  node: NodeName,
+): Promise<readonly FoundUnit[] | undefined> => {
+  const { link, signal } = options;
+  // The slow command comes last. Short commands queued behind it would stop waiting and open their own sessions.
+  const [userUnits = [], systemUnits] = await Promise.all([
+    runAndParse(options, node, userUnitsLine, parseUserUnits),
+    runAndParse(options, node, unitsLine, parseUnits),
+  ]);
+  const ignoredUnits = unitSet(options.ignored?.() ?? []);
+  const units = systemUnits && [...systemUnits, ...userUnits].filter(({ unit }) => !ignoredUnits.has(unit));
+  const nodeConnection = link(node);
+  if (units === undefined || nodeConnection === undefined) return units;
+  return withConfigurations(
+    shellOn(nodeConnection, { timeoutMs: COMMAND_TIMEOUT_MS, signal, isShared: true }),
+    units,
+  );
+};
+
+export const readNodeSockets = (options: DiscoverOptions, node: NodeName) =>
+  runAndParse(options, node, socketsLine, parseSockets);
+
+/** Reads the units and sockets of a node, and stores them. Resolves with undefined if the node does not respond. */
+export const readNodeFindings = async (
+  { options, findingsByNode }: DiscoveryState,
+  { name, address }: NodeToDiscover,
+): Promise<NodeFindings | undefined> => {
+  const [sockets, units] = await Promise.all([readNodeSockets(options, name), readNodeUnits(options, name)]);
+  if (units === undefined) return undefined;
+  const running = sockets && new Set([...units.map(runningUnit), ...[...sockets.open].map(openPort)]);
+  const findings = { node: name, address, units, sockets, running, hidesSockets: sockets === undefined };
+  findingsByNode.set(name, findings);
+  return findings;
+};
+
+/** Starts to read each node that has not responded yet. */
+export const readMissingNodes = (state: DiscoveryState): readonly Promise<NodeFindings | undefined>[] => {
+  const missingNodes = state.options.nodes().filter(({ name }) => !state.findingsByNode.has(name));
+  const reads = missingNodes.map((node) => readNodeFindings(state, node));
+  state.pendingReads = Promise.all(reads).finally(() => {
+    state.pendingReads = undefined;
+  });
+  return reads;
+};
+
+/** Does not wait for the responses, because a dead node takes longer to time out than a round lasts. */
+export const retryMissingNodes = (state: DiscoveryState): void => {
+  if (state.pendingReads === undefined && !state.options.signal.aborted) readMissingNodes(state);
+};
+
+/** Lists the connections of a node once more, and adds the new ones to its findings. Connections reveal dependencies. */
+export const sampleConnections = async (
+  state: DiscoveryState,
+  findings: NodeFindings,
+  round: number,
+): Promise<void> => {
+  const { options, findingsByNode } = state;
+  const { node, sockets } = findings;
+  if (sockets === undefined) {
+    const firstSockets = await readNodeSockets(options, node);
+    findingsByNode.set(node, {
+      ...findings,
+      sockets: firstSockets,
+      hidesSockets: firstSockets === undefined,
+    });
+    return;
+  }
+  // Connections are useless if ss cannot show which unit owns a socket.
+  if (sockets.listeners === undefined) return;
+  const isNew = (ends: Ends): boolean => !isCounted(state.countedRoutes, ends);
+  if (round % ROUNDS_PER_REFRESH === ROUNDS_PER_REFRESH - 1) {
+    const latestSockets = await readNodeSockets(options, node);
+    if (latestSockets === undefined) return;
+    const closed = joined(sockets.closed, latestSockets.closed.filter(isNew));
+    // The listeners stay as they were: a service that has stopped since then belongs to the cluster, too.
+    const connections = joined(sockets.connections, latestSockets.connections.filter(isNew));
+    findingsByNode.set(node, { ...findings, sockets: { ...sockets, closed, connections } });
+    return;
+  }
+  const addresses = currentFindings(state).flatMap(
+    (peer) => peer.sockets?.addresses.slice(0, MAX_ADDRESSES) ?? [],
+  );
+  const sample = await runAndParse(options, node, connectionsLine(addresses), parseConnections, {
+    isShared: false,
+  });
+  if (sample === undefined) return;
+  const connections = joined(sockets.connections, sample.filter(isNew));
+  findingsByNode.set(node, { ...findings, sockets: { ...sockets, connections } });
+};

@@ -1,0 +1,95 @@
+/** The schema of the result of a probe, which is one run of a health check: its response or failure, and its timing. */
+import * as z from 'zod';
+import { answerSchema } from './answer-schema.ts';
+import type { Shape } from './schema.ts';
+
+const number = z.number();
+const optionalNumber = number.optional();
+
+export const failureKindSchema = z.enum([
+  'timeout',
+  'refused',
+  'unreachable',
+  'dns',
+  /** The check is forwarded over ssh, and the forwarding has failed. */
+  'ssh',
+  'tls-expired',
+  'tls-untrusted',
+  'tls-name',
+  /** The port answers, but not with TLS. */
+  'no-tls',
+  /** A new connection fails, while an old one gets answers. */
+  'only-old',
+  /** No connection from this host, while the node itself gets answers. */
+  'only-local',
+  'status',
+  'body',
+  'protocol',
+  'too-large',
+  'unread',
+  /** A command has not ended in time. Unlike a timeout, this proves that its node is reachable. */
+  'hung',
+  /** The node lacks the program of a command, or does not allow it. */
+  'not-run',
+  /** ssh could not deliver the command to the node. */
+  'unasked',
+]);
+/** Every way in which a probe can fail. `unread`: the console itself failed while it processed the answer. */
+export type ProbeFailureKind = Shape<typeof failureKindSchema>;
+
+const phasesSchema = z.object({
+  dnsMs: optionalNumber,
+  connectMs: optionalNumber,
+  tlsMs: optionalNumber,
+  firstByteMs: optionalNumber,
+  bodyMs: optionalNumber,
+  totalMs: number,
+  /** How long this process was stalled during the probe, ms; not included in the other times. Usually absent. */
+  lateMs: optionalNumber,
+});
+/** How long each phase took, ms. A kept-alive connection has neither connect nor tls. */
+export type Phases = Shape<typeof phasesSchema>;
+
+const certificateSchema = z.object({
+  subject: z.string(),
+  issuer: z.string(),
+  names: z.array(z.string()),
+  /** The certificate has more names than are kept. */
+  namesCut: z.literal(true).optional(),
+  /** Hexadecimal; unique only together with the issuer. */
+  serial: z.string().optional(),
+  /** SHA-256 of the whole certificate, hexadecimal. */
+  fingerprint: z.string().optional(),
+  notBeforeMs: z.number(),
+  notAfterMs: z.number(),
+});
+export type Certificate = Shape<typeof certificateSchema>;
+
+const probeKeys = {
+  atMs: number,
+  phases: phasesSchema,
+  certificate: certificateSchema.optional(),
+  /** TLS was not verified, because the config says so. */
+  insecure: z.boolean().optional(),
+  /** Set if the probe connected from the node, over ssh: the target host as the node sees it. */
+  fromNode: z.string().optional(),
+};
+
+export const resultSchema = z.discriminatedUnion('ok', [
+  z.object({ ...probeKeys, ok: z.literal(true), answer: answerSchema }),
+  z.object({
+    ...probeKeys,
+    ok: z.literal(false),
+    answer: answerSchema.optional(),
+    failure: z.object({
+      kind: failureKindSchema,
+      /** One sanitised line: "503 Service Unavailable", "connect ECONNREFUSED 10.0.0.2:2379". */
+      detail: z.string(),
+    }),
+  }),
+]);
+/**
+ * The result of one probe. `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or
+ * text, DNS rcode and address). The fields of the body are evaluated later, in `facts/answer.ts`.
+ */
+export type ProbeResult = Shape<typeof resultSchema>;
