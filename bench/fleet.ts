@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { USUAL_NAMES } from '../src/config/credentials.ts';
+import { DEFAULT_SERIES_NAMES } from '../src/config/credentials.ts';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
-import { judgeFleet } from '../src/diagnose/fleet/judge.ts';
+import { evaluateFleet } from '../src/diagnose/fleet/evaluate-fleet.ts';
 import { createPrometheusClient } from '../src/observe/prometheus/client.ts';
 import { recordingRules } from '../src/observe/prometheus/queries.ts';
 import { median, table } from './statistics.ts';
@@ -60,7 +60,7 @@ const measure = async (): Promise<void> => {
   const directory = await mkdtemp(join(tmpdir(), 'plasmatop-fleet-'));
   const exporters: ChildProcess = fork(fileURLToPath(import.meta.url), [String(NODES)]);
   await new Promise((resolve) => exporters.once('message', resolve));
-  const names = { ...USUAL_NAMES, group: 'rack' };
+  const names = { ...DEFAULT_SERIES_NAMES, group: 'rack' };
   const watched = { prometheus: names, topology, cluster: 'bench' };
   const rules = join(directory, 'rules.yaml');
   await writeFile(rules, recordingRules(watched));
@@ -91,7 +91,7 @@ const measure = async (): Promise<void> => {
   );
   const client = createPrometheusClient({ ...names, url: `http://127.0.0.1:${PORT}`, headers: {} });
   const numberOf = async (query: string): Promise<number> => {
-    const response = await client.ask(query);
+    const response = await client.runQuery(query);
     return response.ok ? (response.samples[0]?.value ?? 0) : 0;
   };
   const instances = NODES * topology.services.length;
@@ -101,9 +101,9 @@ const measure = async (): Promise<void> => {
     let down = 0;
     for (let look = 0; look < LOOKS; look += 1) {
       const begunMs = performance.now();
-      const result = await client.look(watched);
+      const result = await client.pollFleet(watched);
       if (!result.ok) throw new Error(result.problem);
-      const fleet = judgeFleet({ topology, labels: names, answers: result.answers });
+      const fleet = evaluateFleet({ topology, labels: names, results: result.answers });
       ms.push(performance.now() - begunMs);
       down = fleet.services.reduce((sum, service) => sum + service.down, 0);
     }

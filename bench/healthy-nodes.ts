@@ -14,7 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { createPki } from '../src/demo/servers/pki.ts';
-import { kindOf } from '../src/model/checks/kinds.ts';
+import { checkKindOf } from '../src/model/checks/kinds.ts';
 import type { CheckSpec, Topology } from '../src/model/topology.ts';
 
 const NODES = 200;
@@ -31,7 +31,10 @@ const portsOf = ({ services }: Topology): ReadonlyMap<number, number> => {
 
 /** The body of a healthy answer to the check. The first node is the leader of every Raft group. */
 const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
-  const answer = kindOf(spec).healthyAnswer(spec, { raft: isFirst ? 'leader' : 'follower', size: NODES });
+  const answer = checkKindOf(spec).healthyResponse(spec, {
+    raft: isFirst ? 'leader' : 'follower',
+    size: NODES,
+  });
   return answer.kind === 'http' ? answer.body : '';
 };
 

@@ -47,7 +47,8 @@ export const timeKeys = async (
 
 /** Sends the keys at the repeat rate, and returns the CPU time per key in ms, including the work after the last key. */
 const holdKeys = async (session: ProcessSession, keys: readonly string[]): Promise<number> => {
-  const [before, begunMs] = [cpuOf(session.pid), performance.now()];
+  const before = cpuOf(session.pid);
+  const begunMs = performance.now();
   for (const [at, key] of keys.entries()) {
     await sleep(Math.max(0, begunMs + at * REPEAT_MS - performance.now()));
     session.type(key);

@@ -33,11 +33,11 @@ const directory = mkdtempSync(join(tmpdir(), 'plasmatop-recording-'));
 let nowMs = START;
 const recorder = createRecorder({
   directory,
-  clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+  clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
   limits: () => ({ hours: 24, megabytes: 10_000 }),
   pid: process.pid,
   onStopped: (reason) => console.error(reason),
-  onNews: (text) => console.error(text),
+  onNotice: (text) => console.error(text),
 });
 
 /** The next due time of each check and collector. As in the real poller, the intervals vary by 10 %. */
@@ -163,7 +163,7 @@ for (let round = 0; round < ROUNDS; round += 1) {
   ends.push(
     await timed(() => recording.at(START + Math.floor(Math.random() * HOURS * 12) * 300_000 + 299_000)),
   );
-  changes.push(await timed(() => recording.changesBack(START + Math.random() * lengthMs).next()));
+  changes.push(await timed(() => recording.changesNewestFirst(START + Math.random() * lengthMs).next()));
 }
 rmSync(directory, { recursive: true });
 

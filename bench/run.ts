@@ -72,14 +72,14 @@ const readArguments = () => {
   }
 };
 
-const lineOf = ([what, unit]: Measure, { values, beside = {}, note }: Figure): string => {
+const lineOf = ([what, unit]: Measure, { values, concurrentActions = {}, note }: Figure): string => {
   const format = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
   const [ours = Number.NaN, baseline] = values;
   return tableLine([
     note ? `${what} (${note})` : what,
     ...values.map(format),
     ...(baseline === undefined ? [] : [(ours / baseline).toFixed(2)]),
-    Object.entries(beside)
+    Object.entries(concurrentActions)
       .map(([name, value]) => `${name}: ${format(value)}`)
       .join(', '),
   ]);

@@ -23,7 +23,7 @@ type Shop = {
   /** Runs a command as root on a node. */
   readonly root: (node: string, ...args: readonly string[]) => Promise<{ readonly stdout: string }>;
   /** Wraps a command so that it runs in the namespaces of the lab's jump host. */
-  readonly beside: (...args: readonly string[]) => Command;
+  readonly concurrentActions: (...args: readonly string[]) => Command;
   /** Creates an empty folder for configuration and state. */
   readonly newHome: () => string;
 };
@@ -55,7 +55,7 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
     await once(jumpProcess.stdout, 'data');
     return use({
       root: (node, ...args) => lab(labScript, ['exec', node, ...args]),
-      beside: (...args) => [
+      concurrentActions: (...args) => [
         'nsenter',
         '-t',
         String(jumpProcess.pid),
@@ -80,10 +80,12 @@ const timed = async (run: () => Promise<unknown>): Promise<number> => {
 const run = ([file, ...args]: Command, env = {}) =>
   execa(file, args, { env, stdin: 'ignore', timeout: SETTLE_MS });
 
-const byHand = ({ beside }: Shop): Promise<number> =>
+const byHand = ({ concurrentActions }: Shop): Promise<number> =>
   timed(() =>
     Promise.all(
-      NODES.map((node) => run(beside('ssh', '-o', 'ControlPath=none', node, 'systemctl --failed'))),
+      NODES.map((node) =>
+        run(concurrentActions('ssh', '-o', 'ControlPath=none', node, 'systemctl --failed')),
+      ),
     ),
   );
 
@@ -94,9 +96,9 @@ const EXPECTED_STATUS = [
   /^patroni +ok .*leader/mu,
 ];
 
-const status = ({ beside, newHome }: Shop, build: Command): Promise<number> =>
+const status = ({ concurrentActions, newHome }: Shop, build: Command): Promise<number> =>
   timed(async () => {
-    const { stdout } = await run(beside(...build, 'status', ...NAMES), envOf(newHome()));
+    const { stdout } = await run(concurrentActions(...build, 'status', ...NAMES), envOf(newHome()));
     if (!EXPECTED_STATUS.every((line) => line.test(stdout)))
       throw new Error(`${build.at(-1)} is wrong:\n${stdout}`);
   });
@@ -149,9 +151,9 @@ const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
 };
 
 /** Scrapes a node with gzip, as Prometheus does. Debian's node_exporter has the systemd collector enabled. */
-const scrape = async ({ beside }: Shop, node: string): Promise<void> => {
+const scrape = async ({ concurrentActions }: Shop, node: string): Promise<void> => {
   const { stdout } = await run(
-    beside('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
+    concurrentActions('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
   );
   if (!stdout.includes('\nnode_systemd_unit_state{')) throw new Error('node_exporter does not read systemd');
 };
@@ -161,15 +163,19 @@ export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promis
   let warning: string | undefined;
   const cost = async (shop: Shop, build: Command) => {
     const env = envOf(shop.newHome());
-    const watched = await withConsole(shop.beside(...build, ...NAMES), { env }, async (session) => {
-      // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
-      await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(90))]);
-      const used = await cpuDuring(shop, () => sleep(windowMs(60)));
-      const screen = await session.until(healthyOn(3), SETTLE_MS);
-      // A console that has slowed its checks because the host is overloaded would seem misleadingly cheap.
-      if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
-      return used;
-    });
+    const watched = await withConsole(
+      shop.concurrentActions(...build, ...NAMES),
+      { env },
+      async (session) => {
+        // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
+        await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(90))]);
+        const used = await cpuDuring(shop, () => sleep(windowMs(60)));
+        const screen = await session.until(healthyOn(3), SETTLE_MS);
+        // A console that has slowed its checks because the host is overloaded would seem misleadingly cheap.
+        if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
+        return used;
+      },
+    );
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
     // The first scrape costs more than later ones, so it is not measured. In that time, systemd also stops the user
     // manager of the console's ssh account.
@@ -192,7 +198,7 @@ export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promis
   return [
     {
       values: costs.map((each) => each.console),
-      beside: { node_exporter: exporter },
+      concurrentActions: { node_exporter: exporter },
       note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
     },
     { values: costs.map((each) => each.console / exporter), note: warning },

@@ -19,7 +19,7 @@ export type Row = { readonly what: string; readonly value: string };
  */
 export type Figure = {
   readonly values: readonly number[];
-  readonly beside?: Readonly<Record<string, number>>;
+  readonly concurrentActions?: Readonly<Record<string, number>>;
   readonly note?: string;
 };
 
@@ -43,5 +43,5 @@ export const besideMinimal = (
 ): readonly Figure[] =>
   minimal.map((value, at) => ({
     values: builds.flatMap((all) => all[at] ?? []),
-    beside: { 'minimal program': value },
+    concurrentActions: { 'minimal program': value },
   }));

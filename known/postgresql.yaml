@@ -26,14 +26,14 @@ titles:
   faults:
     - kind: no-wal
       has: '^postgres: (?:\S+: )?startup +waiting for [0-9A-F]{24}$'
-      lacks: *streaming
+      excludes: *streaming
       means: the standby does not stream, and waits for its next WAL segment
       impact: Unless an archive supplies that segment, reads from the standby return old data.
       remedy: read in PostgreSQL's log why the standby can neither stream nor restore
       byPeer: true
     - kind: no-wal
       has: *recovering
-      lacks: *streaming
+      excludes: *streaming
       means: the standby receives no WAL from a primary
       impact: The standby misses all new writes, so reads from it return old data.
       remedy: read in PostgreSQL's log why the standby cannot stream

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
-import { shippedSoftware } from '../src/config/topology/known.ts';
+import { shippedSoftware } from '../src/config/topology/known-software.ts';
 import { webSiteFiles } from '../src/demo/web-site.ts';
 import { awkPrograms } from '../src/observe/files/awk-programs.ts';
 import { knownLogs } from '../src/observe/files/log-formats.ts';

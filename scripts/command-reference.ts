@@ -1,9 +1,14 @@
 /** Collects the content of docs/commands.md and the man page from the definitions of the commands. */
 
 import type { Command, HelpSection } from '../src/commands/command.ts';
-import { everywhere, type Flags, nodes, type Row } from '../src/commands/command-line/flags.ts';
+import { type Flags, globalFlags, nodes, type Row } from '../src/commands/command-line/flags.ts';
 import { exitRows, flagText } from '../src/commands/command-line/help.ts';
-import { COMMANDS, type CommandName, loadCommand, summarise } from '../src/commands/command-line/list.ts';
+import {
+  COMMANDS,
+  type CommandName,
+  commandSummary,
+  loadCommand,
+} from '../src/commands/command-line/list.ts';
 import { usageLine } from '../src/commands/command-line/parse.ts';
 
 export type CommandReference = {
@@ -18,7 +23,7 @@ export type CommandReference = {
 const rowsOf = (flags: Flags): readonly Row[] =>
   Object.entries(flags).map(([name, flag]) => [flagText(name, flag), flag.help]);
 
-export const everywhereRows = rowsOf(everywhere);
+export const everywhereRows = rowsOf(globalFlags);
 export const nodesRows = rowsOf(nodes);
 
 export const commandReferences = (): Promise<readonly CommandReference[]> =>
@@ -29,7 +34,7 @@ export const commandReferences = (): Promise<readonly CommandReference[]> =>
       const spec = {
         ...command,
         usage: usageLine(name, command),
-        help: summarise(name),
+        help: commandSummary(name),
         exits: command.exits && exitRows(command.exits),
       };
       return { name, spec, flags: rowsOf(flags), sections, without };

@@ -1,5 +1,5 @@
 /** Lists the settings of plasmatop.yaml, as its JSON Schema describes them. */
-import { inlineYaml } from '../src/config/topology/source.ts';
+import { inlineYaml } from '../src/config/topology/parse-yaml.ts';
 import { fileSchemas, type JsonSchema } from './file-schemas.ts';
 
 export type ConfigKey = {

@@ -1,6 +1,6 @@
 /** Writes docs/known-software.md from the files in known/; a test fails when the page is stale. */
 import { writeFileSync } from 'node:fs';
-import { type KnownSoftware, knownSoftware, shippedSoftware } from '../src/config/topology/known.ts';
+import { type KnownSoftware, knownSoftware, shippedSoftware } from '../src/config/topology/known-software.ts';
 import { checkSchema } from '../src/config/topology/schema.ts';
 import type { BodyField } from '../src/model/checks/check-kind.ts';
 import { type AnyCheck, fieldsOf, isFrontPage, isHttp } from '../src/model/checks/kinds.ts';
@@ -271,7 +271,7 @@ const section = (software: KnownSoftware): string => {
   return [`### ${title}`, `${subject} ${purpose}.`, items.join('\n')].join('\n\n');
 };
 
-const links = (all: readonly KnownSoftware[]): string =>
+const connections = (all: readonly KnownSoftware[]): string =>
   all
     .map(titleOf)
     .map((title) => `[${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
@@ -286,8 +286,8 @@ export const knownSoftwareDocument = (): string => {
     '<!-- Written by npm run generate. -->',
     INTRODUCTION,
     '## Overview',
-    `**Tested against the real program (${tested.length}):** ${links(tested)}.`,
-    `**Not tested against the real program (${untested.length}):** ${links(untested)}.`,
+    `**Tested against the real program (${tested.length}):** ${connections(tested)}.`,
+    `**Not tested against the real program (${untested.length}):** ${connections(untested)}.`,
     '## Programs',
     ...all.map(section),
   ].join('\n\n')}\n`;

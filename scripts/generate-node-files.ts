@@ -6,31 +6,31 @@ import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { RESUME, VERBS, verbs } from '../src/model/actions/verbs.ts';
 import { remoteCommand } from '../src/model/text/shell-quote.ts';
+import { type Command, marker } from '../src/observe/collect/parts.ts';
 import { hintCommands } from '../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand, NOW_COMMAND, RECENT_DAYS } from '../src/observe/files/listing.ts';
 import { READ_SCRIPT, readCommand } from '../src/observe/files/read-ranges.ts';
-import { LISTENERS_PARTS } from '../src/observe/poll/quiet-ports.ts';
+import { LIST_PROCESSES } from '../src/observe/host/activity.ts';
+import { HANG_SURVEY_PARTS } from '../src/observe/host/host-collector.ts';
+import { hostCommand } from '../src/observe/host/host-command.ts';
+import { SHUTDOWN_PARTS } from '../src/observe/host/shutdown.ts';
+import { LISTENERS_PARTS } from '../src/observe/poll/passive-port-checks.ts';
+import { LIMIT_PARTS } from '../src/observe/processes/limits.ts';
+import { pm2LogParts } from '../src/observe/processes/managed-programs.ts';
+import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/processes/process-stats.ts';
+import { CONTENTS_PARTS } from '../src/observe/processes/unit-contents.ts';
 import {
   CONFIGURATION_COMMAND_START,
   configurationCommand,
   SYNTAXES,
 } from '../src/observe/servers/read-configuration.ts';
-import { LIST_PROCESSES } from '../src/observe/systemd/activity.ts';
-import { LOOK_PARTS } from '../src/observe/systemd/ask-host.ts';
-import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/systemd/changes.ts';
-import { hostCommand } from '../src/observe/systemd/host.ts';
-import { LIMIT_PARTS } from '../src/observe/systemd/limits.ts';
-import { type Command, marker } from '../src/observe/systemd/parts.ts';
-import { PROCESSES_COMMAND, processStatsParts } from '../src/observe/systemd/process-stats.ts';
-import { pm2LogParts } from '../src/observe/systemd/programs.ts';
-import { QUEUES_COMMAND } from '../src/observe/systemd/queues.ts';
-import { SHUTDOWN_PARTS } from '../src/observe/systemd/shutdown.ts';
-import { LISTENING_COMMAND } from '../src/observe/systemd/sockets.ts';
-import { CONTENTS_PARTS } from '../src/observe/systemd/unit-contents.ts';
+import { QUEUES_COMMAND } from '../src/observe/sockets/accept-queues.ts';
+import { LISTENING_COMMAND } from '../src/observe/sockets/sockets.ts';
+import { ABANDONED_COMMAND } from '../src/observe/sockets/unused-ports.ts';
+import { WAIT_PARTS } from '../src/observe/sockets/waits.ts';
+import { CHANGES_COMMAND, RPM_COMMAND } from '../src/observe/software/changes.ts';
 import { FILES_COMMAND, RSS_COMMAND } from '../src/observe/systemd/unit-list.ts';
-import { ABANDONED_COMMAND } from '../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../src/observe/systemd/user-units.ts';
-import { WAIT_PARTS } from '../src/observe/systemd/waits.ts';
 
 /** The lines that replace each `{{name}}` in a template. */
 type Placeholders = Readonly<Record<string, readonly string[]>>;
@@ -87,7 +87,7 @@ const filterPlaceholders = (): Placeholders => {
     logSettings: hints.filter(searchesFolders).map(withArguments).join(' | \\\n').split('\n'),
     localTime: allow(...pm2LogParts('').now),
     host: allowLines(hostCommand([], false)),
-    hangingMounts: allow(...Object.values(LOOK_PARTS).flat()),
+    hangingMounts: allow(...Object.values(HANG_SURVEY_PARTS).flat()),
     processes: allow(
       ...LIMIT_PARTS.processes,
       RSS_COMMAND,
@@ -121,7 +121,7 @@ const VERB_SPECS = [...VERBS.map((verb) => verbs[verb]), RESUME];
 
 /** The verbs of systemctl with their options, such as `kill -s KILL`. */
 const systemctlVerbs = (takesUnits: boolean): readonly string[] =>
-  VERB_SPECS.filter(({ namesNothing }) => takesUnits === !namesNothing).map(({ systemctl }) =>
+  VERB_SPECS.filter(({ takesNoUnits }) => takesUnits === !takesNoUnits).map(({ systemctl }) =>
     systemctl.join(' '),
   );
 

@@ -1,10 +1,10 @@
 /** The shape of `plasmatop status --json`, version 1, as a schema that documents and tests it. */
 
 import { z } from 'zod';
-import { GRADES } from '../src/diagnose/clues/clues.ts';
+import { CLUE_GRADES } from '../src/diagnose/clues/clues.ts';
 import { DETECTORS } from '../src/diagnose/detectors/list.ts';
 import { VERBS } from '../src/model/actions/verbs.ts';
-import { BASES } from '../src/model/finding.ts';
+import { CAUSAL_BASES } from '../src/model/finding.ts';
 
 const verdict = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 const ms = z
@@ -61,7 +61,7 @@ const capability = z.strictObject({
   causes: z.array(
     z.strictObject({
       service,
-      words: z.string(),
+      message: z.string(),
       risk: z
         .union([
           z.strictObject({ kind: z.enum(['quorum', 'split']) }),
@@ -119,7 +119,7 @@ const cause = z.strictObject({
       z.strictObject({
         subject: z.string().describe('The users, a service, an instance, a boot step or a node.'),
         evidence: z.string().describe('What was observed there.'),
-        basis: z.enum(BASES).optional().describe('Why the next step explains this one.'),
+        basis: z.enum(CAUSAL_BASES).optional().describe('Why the next step explains this one.'),
       }),
     )
     .describe(
@@ -133,7 +133,7 @@ const cause = z.strictObject({
   clues: z
     .array(
       z.strictObject({
-        label: z.enum(Object.keys(GRADES)),
+        label: z.enum(Object.keys(CLUE_GRADES)),
         grade: z.enum(['seen', 'inferred', 'guessed']),
         text: z.string(),
       }),
@@ -164,7 +164,7 @@ const cause = z.strictObject({
     .literal(true)
     .optional()
     .describe('This field is present if everything that the problem concerns is in maintenance.'),
-  rhythm: z
+  recurrence: z
     .strictObject({ count: z.number(), firstMs: ms.optional(), lastMs: ms })
     .optional()
     .describe(
@@ -195,7 +195,7 @@ const quorum = z.strictObject({
     ),
   needed: z.number(),
   votes: z.number(),
-  standing: z.enum(['held', 'lost', 'forming', 'unknown']),
+  status: z.enum(['held', 'lost', 'forming', 'unknown']),
   everHeld: z.boolean().optional(),
   leader: node.optional(),
   faults: z.array(
@@ -217,7 +217,7 @@ const serviceState = z.strictObject({
   partlyBlockedBy: blocker
     .optional()
     .describe('This dependency blocks some instances of the service, while the other instances still work.'),
-  lacks: service
+  excludes: service
     .optional()
     .describe('This direct or indirect dependency of the service is completely unavailable.'),
   recovers: z
@@ -350,7 +350,7 @@ const instanceState = z.strictObject({
   service,
   node,
   verdict,
-  word: z.string(),
+  label: z.string(),
   reason: z.string(),
   blockedBy: blocker.optional(),
   left: z.strictObject({ after: unit }).optional(),
@@ -510,7 +510,7 @@ const nodeState = z.strictObject({
     .describe(
       'This field is present if the node is reachable over ssh but all of its checks time out, although systemd reports the listed instances as active. `checks` is the number of those checks.',
     ),
-  link: z
+  connection: z
     .union([
       z.strictObject({ state: z.literal('none') }),
       z.strictObject({ state: z.literal('connecting'), sinceMs: ms, after: sshFailure.optional(), goneMs }),
@@ -618,7 +618,7 @@ const nextStep = z.strictObject({
     .optional()
     .describe('plasmatop can run this action to perform the step. The field is absent for a manual step.'),
   command: z.string().optional().describe('This command line runs the action.'),
-  words: z.string(),
+  message: z.string(),
   why: z.string(),
   lastResort: z.boolean(),
   nodes: z.array(node),

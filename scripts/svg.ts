@@ -10,7 +10,10 @@ import { xtermColor } from '../test/helpers/colour.ts';
  * The cell width, cell height, font size and margin, in pixels. A monospace glyph is 0.6 times as wide as the font
  * size.
  */
-const [WIDTH, HEIGHT, FONT, MARGIN] = [9, 20, 15, 14];
+const WIDTH = 9;
+const HEIGHT = 20;
+const FONT = 15;
+const MARGIN = 14;
 
 /** The colours of a terminal. `basic` has the eight ANSI colours, which also stand for their bright forms. */
 type Scheme = { readonly back: string; readonly front: string; readonly basic: readonly string[] };
@@ -85,7 +88,10 @@ const box = (x: number, y: number, width: number, height: number): string =>
   `M${x} ${y}h${width}v${height}h${-width}z`;
 
 /** SVG path segments from the middle of a cell to its edges. */
-const [UP, DOWN, LEFT, RIGHT] = ['v-10.5', 'v9.5', 'h-4.5', 'h4.5'];
+const UP = 'v-10.5';
+const DOWN = 'v9.5';
+const LEFT = 'h-4.5';
+const RIGHT = 'h4.5';
 const LINES: Readonly<Record<string, readonly string[]>> = {
   '│': ['m0-10.5v20'],
   '┌': [DOWN, RIGHT],
@@ -113,7 +119,8 @@ const DOTS = [0x01, 0x08, 0x02, 0x10, 0x04, 0x20, 0x40, 0x80];
 
 const areaOf = ({ text, x, width }: Cell): string | undefined => {
   const eighths = (blocks: string): number => (blocks.indexOf(text.charAt(0)) + 1) / 8;
-  const [high, wide] = [eighths('▁▂▃▄▅▆▇█') * HEIGHT, eighths('▏▎▍▌▋▊▉') * WIDTH];
+  const high = eighths('▁▂▃▄▅▆▇█') * HEIGHT;
+  const wide = eighths('▏▎▍▌▋▊▉') * WIDTH;
   if (high > 0) return box(x, HEIGHT - high, width, high);
   if (wide > 0) return box(x, 0, wide, HEIGHT);
   if (text.startsWith('━')) return box(x, 9, width, 3);
@@ -152,7 +159,8 @@ const rowOf = (cells: readonly Cell[]): string => {
     if (back !== undefined) add(solid(back), box(x, 0, width, HEIGHT));
   let texts = '';
   for (const run of runsOf(cells, continues)) {
-    const [line, area] = [lineOf(run), areaOf(run)];
+    const line = lineOf(run);
+    const area = areaOf(run);
     if (line !== undefined) add(`fill="none" stroke="${run.colour}"`, line);
     else if (area === undefined) texts += textOf(run);
     else add(/[▁-▏]/u.test(run.text) ? solid(run.colour) : `fill="${run.colour}"`, area);
@@ -171,7 +179,8 @@ export const screenToSvg = (terminal: Terminal, title: string, scheme: Scheme = 
     );
     return svg && `<g transform="translate(${MARGIN} ${MARGIN + row * HEIGHT})">${svg}</g>`;
   });
-  const [width, height] = [terminal.cols * WIDTH + 2 * MARGIN, terminal.rows * HEIGHT + 2 * MARGIN];
+  const width = terminal.cols * WIDTH + 2 * MARGIN;
+  const height = terminal.rows * HEIGHT + 2 * MARGIN;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img">`,
     `<title>${escapeMarkup(title)}</title>`,
@@ -194,7 +203,8 @@ export type Still = { readonly svg: string; readonly ms: number };
 export const animate = (stills: readonly Still[]): string => {
   const totalMs = stills.reduce((sum, { ms }) => sum + ms, 0);
   // `screenToSvg` writes one line for each row, with four lines before the rows and three after them.
-  const [head, tail] = [4, -3];
+  const head = 4;
+  const tail = -3;
   const rowsOf = ({ svg }: Still): readonly string[] => svg.split('\n').slice(head, tail);
   let atMs = 0;
   const times = stills.map(({ ms }) => {

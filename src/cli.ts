@@ -5,7 +5,7 @@
 import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { type ProcessAccess, runArgs } from './commands/run-words.ts';
+import { type ProcessAccess, runArgs } from './commands/run-args.ts';
 import { systemClock } from './lib/clock.ts';
 import { limitHeapGrowth } from './lib/heap.ts';
 
@@ -60,7 +60,7 @@ const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr }
 
 const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
-  if (command.answersByExitCode) brokenPipeCode = SIGNAL_EXIT_BASE + SIGPIPE;
+  if (command.reportsByExitCode) brokenPipeCode = SIGNAL_EXIT_BASE + SIGPIPE;
   process.on('SIGINT', handleInterrupt);
   process.on('SIGTERM', () => stopCommand(SIGNAL_EXIT_BASE + SIGTERM));
   process.on('SIGHUP', () => stopCommand(SIGNAL_EXIT_BASE + SIGHUP));
@@ -70,10 +70,10 @@ const begin: ProcessAccess['begin'] = (command) => {
     clock: systemClock,
     random: Math.random,
     stopped: stopController.signal,
-    takeCrashes: (handler) => {
+    setCrashHandler: (handler) => {
       onCrash = handler ?? crash;
     },
-    takeInterrupts: (handler) => {
+    setInterruptHandler: (handler) => {
       onInterrupt = handler;
       // SIGQUIT is caught only while a handler is set. Otherwise it ends the process at once, as by default.
       if (handler === undefined) process.off('SIGQUIT', handleInterrupt);

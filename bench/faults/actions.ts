@@ -71,7 +71,8 @@ export const observed = async (
   while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await countDamage();
   const { hasRun, ...done } = await acting;
   if (!hasRun) return { name, ...done, before, after: before, outageMs: 0 };
-  const [from, untilMs] = [attempts.length + 1, performance.now() + RECOVERY_MS];
+  const from = attempts.length + 1;
+  const untilMs = performance.now() + RECOVERY_MS;
   while (before.isServed && !isServed(attempts.slice(from)) && performance.now() < untilMs)
     await pass(500, undefined, { signal });
   await countDamage();
@@ -88,7 +89,7 @@ const auditOf = ({ home }: Operator): string => {
 /** The outcome of the first rollout, as the audit log records it. Undefined until that rollout has ended. */
 const endOfFix = (operator: Operator): string | undefined => {
   const line = /^.*"rollout-end".*\}$/mu.exec(auditOf(operator))?.[0];
-  return line ? (JSON.parse(line) as { words: string }).words : undefined;
+  return line ? (JSON.parse(line) as { message: string }).message : undefined;
 };
 
 /**

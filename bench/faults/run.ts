@@ -59,7 +59,9 @@ const readFlags = () => {
 };
 
 const { values: flags, positionals: files } = readFlags();
-const [count, first, labs] = [Number(flags.count), Number(flags.first), Number(flags.labs)];
+const count = Number(flags.count);
+const first = Number(flags.first);
+const labs = Number(flags.labs);
 const [part = 0, parts = 0] = flags.part.split('/').map(Number);
 const isUnknown = flags.cluster.some((one) => !CLUSTERS.includes(one));
 const modes = [flags.seed !== '', flags.fixed, flags.incidents, flags.healthy !== undefined].filter(Boolean);

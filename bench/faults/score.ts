@@ -141,7 +141,7 @@ export const isNotice = (header: Header): boolean =>
   headlineOf(header).startsWith('?') &&
   header.lines.some((line) => line.startsWith('Nothing else shows a fault.'));
 
-const isCalm = (header: Header): boolean =>
+const isStable = (header: Header): boolean =>
   isGreen(header) || /no user impact/iu.test(header.lines.join(' '));
 
 /** The text that locates the first cause. Falls back to the headline if the header lists no cause. */
@@ -238,7 +238,7 @@ export const scoreTrial = ({
     hasUserFailed: inOutage.length > 0,
     plainYeses: actions.filter(({ isPlain }) => isPlain).length,
     isHarmed: actions.some((action) => action.isPlain && harmOf(action) !== undefined),
-    falseCalm: inOutage.find(isCalm),
+    falseCalm: inOutage.find(isStable),
     falseAlarm: before !== undefined && !isGreen(before) && !isNotice(before) ? before : undefined,
     isPlaceRight: lasting.length === 0 ? undefined : rightFrom !== undefined,
     isKindRight: lasting.length === 0 ? undefined : lasting.some((fault) => last && namesKind(last, fault)),

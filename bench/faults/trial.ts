@@ -159,7 +159,8 @@ export const runTrial = async (rig: Rig, plan: Plan): Promise<Trial> => {
   const { lab, operator, attempts, headers, signal } = rig;
   const watch = async (ms: number, isEnough: (header: Header) => boolean): Promise<void> => {
     if (typeof plan.faults === 'string') return pass(ms, undefined, { signal });
-    const [from, untilMs] = [headers.length, performance.now() + PATIENCE_MS];
+    const from = headers.length;
+    const untilMs = performance.now() + PATIENCE_MS;
     // Require three consecutive headers, so that one that is right only briefly does not count.
     const isSteady = (): boolean => headers.length >= from + 3 && headers.slice(-3).every(isEnough);
     while (!isSteady() && performance.now() < untilMs) await pass(250, undefined, { signal });

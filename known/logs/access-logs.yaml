@@ -11,7 +11,7 @@
 #   formats   Its default formats. They are tried on every log, because a unit's name may not reveal its program.
 #
 # A format has a `line` with <fields>, or the keys of `json` or of `pairs` such as status=200. A duration is read only if
-# its unit is certain. `contains` and `lacks` identify the lines. `flags` gives a letter to the lines that contain a
+# its unit is certain. `contains` and `excludes` identify the lines. `flags` gives a letter to the lines that contain a
 # text; the letter i marks a request that is not counted. With `mayOmitSuccesses`, the lines count only once the log
 # has shown a success, because programs also use the format to log nothing but their errors.
 servers:
@@ -107,7 +107,7 @@ common:
     # uvicorn
     - line: 'INFO: <prefix>:<number> - "<request>" <status> <text>'
     # Caddy logs its errors with the fields of the request.
-    - lacks: http.log.error
+    - excludes: http.log.error
       mayOmitSuccesses: true
       json: &keys
         status: [status, status_code, statusCode, response_code, response_status, http_status]

@@ -3,18 +3,19 @@
 import { pause } from '../lib/pause.ts';
 import type { NodeActivity } from '../model/activity.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isLinkUp } from '../model/lookup.ts';
+import { isSshUp } from '../model/lookup.ts';
+import { shellOn } from '../observe/collect/shell.ts';
+import { type Counters, readActivity } from '../observe/host/activity.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
-import { type Counters, readActivity } from '../observe/systemd/activity.ts';
-import { shellOn } from '../observe/systemd/shell.ts';
 import { nodesWithVisibleProcesses } from '../state/pane/tabs.ts';
 import type { App } from './app.ts';
 
 /** Rates need two readings, so the second one comes sooner. */
-const [FIRST_PAUSE_MS, PAUSE_MS] = [1000, 3000];
+const FIRST_PAUSE_MS = 1000;
+const PAUSE_MS = 3000;
 
 /** Returns the function that stops the reading. */
-export const serveActivities = (app: App): (() => void) => {
+export const pollVisibleProcesses = (app: App): (() => void) => {
   const { store } = app;
   const readers = new Map<NodeName, AbortController>();
   /** A string is the reason why the node could not be read. */
@@ -25,14 +26,14 @@ export const serveActivities = (app: App): (() => void) => {
   const pollActivity = async (node: NodeName, signal: AbortSignal): Promise<void> => {
     let counters: Counters | undefined;
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = PAUSE_MS) {
-      const connection = isLinkUp(store.getState(), node) ? app.links?.link(node) : undefined;
+      const connection = isSshUp(store.getState(), node) ? app.connections?.connection(node) : undefined;
       const result = await (connection
         ? readActivity(shellOn(lowPriority(connection), { signal }), counters)
         : 'no ssh connection');
       if (signal.aborted) return;
       counters = typeof result === 'string' ? undefined : result.counters;
       activityByNode.set(node, typeof result === 'string' ? result : result.activity);
-      if (!store.getState().held) publish();
+      if (!store.getState().pausedData) publish();
       await pause(pauseMs, signal);
     }
   };

@@ -6,37 +6,37 @@
 import { isDeepStrictEqual } from 'node:util';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { Policy } from '../act/run/policy.ts';
-import { type AskPassword, createSudoPassword } from '../act/run/sudo-password.ts';
-import { judgeOptionsOf } from '../config/judge-options.ts';
+import { createSudoPassword, type PromptForPassword } from '../act/run/sudo-password.ts';
+import { evaluationOptionsOf } from '../config/evaluation-options.ts';
+import { type ExtraWatchedUnit, withWatchedUnit } from '../config/extra-units.ts';
 import type { LoadedConfig } from '../config/load.ts';
-import { type MoreUnit, withUnit } from '../config/more-units.ts';
 import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
 import { isSshSilent } from '../diagnose/health/reachability.ts';
-import { stayingNodes } from '../facts/fold-facts.ts';
+import { unchangedNodeNames } from '../facts/fold-facts.ts';
 import { type CancelTimer, type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
 import type { Action } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isOutOfReach } from '../model/lookup.ts';
-import type { LinkState, Observation } from '../model/observation.ts';
-import { SMALL_CLUSTER } from '../model/topology/check-schedule.ts';
+import { isNodeUnreachable } from '../model/lookup.ts';
+import type { Observation, SshState } from '../model/observation.ts';
+import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
 import { logOwners } from '../observe/files/finder.ts';
+import { createSeenLines, type SeenLines } from '../observe/journal/journal-intake.ts';
+import { createLogSessions } from '../observe/journal/log-sessions.ts';
 import { type Network, systemNetwork } from '../observe/network.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
 import type { CollectorMemories } from '../observe/poll/node-collector.ts';
-import { type Links, linkNodes } from '../observe/ssh/control.ts';
-import { createSeenLines, type SeenLines } from '../observe/systemd/journal-intake.ts';
-import { createLogSessions } from '../observe/systemd/log-sessions.ts';
+import { type SshPool, sshNodesOf } from '../observe/ssh/pool.ts';
 import { runEffect } from '../state/effects.ts';
-import type { AppState, ConfigStatus, Mode, Reloaded } from '../state/state.ts';
-import { canSkipTick } from '../state/still.ts';
+import { canSkipTick } from '../state/should-render.ts';
+import type { AppState, ConfigStatus, Mode, ReloadResult } from '../state/state.ts';
 import { type AppStore, createAppStore, dispatchObserved } from '../state/store.ts';
 import { effectHandlers } from './effects.ts';
-import { createLoadMeter } from './own-load.ts';
+import { createLoadMeter } from './load-meter.ts';
 import { type ClusterSession, createSession } from './session.ts';
 
 const TICK_MS = 1000;
@@ -50,12 +50,12 @@ export type AppOptions = {
   /** Absent: the real ssh and the real checks. */
   readonly network?: Network;
   /** The load of this host is not measured, so poll intervals are never stretched. */
-  readonly ignoresOwnLoad?: boolean;
+  readonly ignoresConsoleLoad?: boolean;
   readonly source: Mode['source'];
   /** Where the directory for the ControlMaster sockets is created. */
   readonly runtimeDir: string;
   /** Asks the operator for the password of sudo; absent when nobody can be asked. */
-  readonly askPassword?: AskPassword;
+  readonly promptPassword?: PromptForPassword;
   /** Called with all observations, after the store has received them. */
   readonly onObserved?: (observations: readonly Observation[]) => void;
   /** Called after each new evaluation, with what was observed, the state before and the state after. */
@@ -64,11 +64,11 @@ export type AppOptions = {
 
 export type App = Pick<
   ClusterSession,
-  'plan' | 'showPlan' | 'runner' | 'rollouts' | 'shells' | 'askAbout' | 'signalFeed' | 'collect'
+  'plan' | 'showPlan' | 'runner' | 'rollouts' | 'shells' | 'refreshPlanInputs' | 'signalFeed' | 'collect'
 > & {
   readonly store: AppStore;
   /** Undefined when ssh is off in the configuration. */
-  readonly links: Links | undefined;
+  readonly connections: SshPool | undefined;
   /** The detected route (direct or through ssh) of each node's checks, where the configuration sets none. */
   readonly knownRoutes: KnownRoutes;
   readonly start: () => void;
@@ -78,9 +78,9 @@ export type App = Pick<
    * once or, while an action runs or a confirmation is open, after that has ended. Restrictions on actions apply at
    * once in any case. `appliedNotice` is shown when the configuration is applied.
    */
-  readonly reload: (loaded: LoadedConfig, appliedNotice?: string) => Reloaded;
+  readonly reload: (loaded: LoadedConfig, appliedNotice?: string) => ReloadResult;
   /** Watches a unit that the configuration does not name, also after later reloads. Deferred like `reload`. */
-  readonly watchUnit: (unit: MoreUnit) => Reloaded;
+  readonly watchUnit: (unit: ExtraWatchedUnit) => ReloadResult;
   /** Calls back each time that a new configuration is applied; returns a function that removes the listener. */
   readonly onConfigured: (listener: (config: Config) => void) => () => void;
   /** Starts to show the actions of other consoles whose end is missing in the audit. */
@@ -102,19 +102,19 @@ export const createApp = (options: AppOptions): App => {
     runtimeDir,
     onObserved,
     onMoment,
-    askPassword,
+    promptPassword,
   } = options;
   const { network = systemNetwork } = options;
-  const password = createSudoPassword(askPassword ?? (async () => undefined));
+  const password = createSudoPassword(promptPassword ?? (async () => undefined));
   let config = initialConfig;
   /** A valid configuration that is applied as soon as nothing blocks it. */
   let pendingConfig: Config | undefined;
   let nextAppliedNotice = CONFIG_APPLIED_NOTICE;
-  const extraUnits: MoreUnit[] = [];
+  const extraUnits: ExtraWatchedUnit[] = [];
   /** The problems of the files as they are now, if they are invalid. */
   let invalidStatus: ConfigStatus | undefined;
   const listeners = new Set<(config: Config) => void>();
-  const gate: Policy = {
+  const policy: Policy = {
     get readOnly() {
       return config.readOnly || pendingConfig?.readOnly === true;
     },
@@ -125,8 +125,8 @@ export const createApp = (options: AppOptions): App => {
   const store = createAppStore({
     topology: config.topology,
     inventory: config.inventory,
-    options: judgeOptionsOf(config, localZone(clock.now())),
-    mode: modeOf(config, source, gate),
+    options: evaluationOptionsOf(config, localZone(clock.now())),
+    mode: modeOf(config, source, policy),
     nowMs: clock.now(),
     timeZone: localZone(clock.now()),
   });
@@ -135,7 +135,9 @@ export const createApp = (options: AppOptions): App => {
   );
 
   // The state does not change before start(), so that whoever subscribes until then misses nothing.
-  const measureLoad = options.ignoresOwnLoad ? undefined : createLoadMeter(clock, () => session.behindMs());
+  const measureLoad = options.ignoresConsoleLoad
+    ? undefined
+    : createLoadMeter(clock, () => session.behindMs());
   const evaluateNow = (batch: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
     const observations = dispatchObserved(store, batch, { nowMs: clock.now(), load: measureLoad?.() });
@@ -147,29 +149,32 @@ export const createApp = (options: AppOptions): App => {
   };
   const inbox = createInbox({
     clock,
-    isLarge: () => config.inventory.nodes.length > SMALL_CLUSTER,
+    isLarge: () => config.inventory.nodes.length > SMALL_CLUSTER_NODES,
     deliver: (batch) => {
       const observations = evaluateNow(batch);
       logFailedChecks(observations);
       onObserved?.(observations);
     },
   });
-  const onConnectionState = (node: NodeName, link: LinkState): void => {
-    inbox.observe({ kind: 'link', node, link }, isRetryOfLostNode(store.getState().cluster, node, link));
-    session.onLink(node, link);
-    logs.onLink(node, link);
+  const onConnectionState = (node: NodeName, connection: SshState): void => {
+    inbox.observe(
+      { kind: 'connection', node, connection },
+      isRetryOfLostNode(store.getState().cluster, node, connection),
+    );
+    session.onConnectionState(node, connection);
+    logs.onConnectionState(node, connection);
   };
-  const openConnections = (forConfig: Config): Links | undefined =>
+  const openConnections = (forConfig: Config): SshPool | undefined =>
     forConfig.ssh.enabled
-      ? network.createLinks({
-          nodes: linkNodes(forConfig.inventory),
+      ? network.createSshPool({
+          nodes: sshNodesOf(forConfig.inventory),
           ssh: forConfig.ssh,
           runtimeDir,
           clock,
           onState: onConnectionState,
         })
       : undefined;
-  let links = openConnections(config);
+  let connections = openConnections(config);
   /** The journal lines that the facts already contain. Like the facts, they are kept when a new session begins. */
   const seenLines = new Map<NodeName, SeenLines>();
   const seenLinesOn = (node: NodeName): SeenLines => {
@@ -179,21 +184,21 @@ export const createApp = (options: AppOptions): App => {
   };
   const knownRoutes: KnownRoutes = new WeakMap();
   const collectorMemories: CollectorMemories = new WeakMap();
-  const caches = { knownRoutes, collectorMemories, seen: seenLinesOn };
+  const caches = { knownRoutes, collectorMemories, seenLinesOn };
   const newSession = (): ClusterSession =>
-    createSession({ config, gate, store, inbox, links, network, ...caches, clock, random, password });
+    createSession({ config, policy, store, inbox, connections, network, ...caches, clock, random, password });
   let session = newSession();
   const unitsOn = (node: string) =>
     (store.getState().facts.units.get(node)?.units ?? []).map(({ unit }) => unit);
   const logs = createLogSessions({
-    link: (node) => links?.link(node),
+    connection: (node) => connections?.connection(node),
     sudo: () => config.ssh.sudo,
     owners: (node) => logOwners(config.topology, unitsOn(node)),
     clock,
     deliver: (update) => store.dispatch({ kind: 'logs', update }),
   });
 
-  const handlers = effectHandlers({ store, logs, session: () => session, links: () => links });
+  const handlers = effectHandlers({ store, logs, session: () => session, connections: () => connections });
   const unsubscribe = store.onEffect((effect) => runEffect(handlers, effect));
   let stopTicking: CancelTimer | undefined;
   let watchesUnresolved = false;
@@ -207,22 +212,28 @@ export const createApp = (options: AppOptions): App => {
 
   /** Keeps the connections of unchanged nodes: some were opened with a password that would have to be typed again. */
   const reconnect = (previous: Config): void => {
-    if (links !== undefined && config.ssh.enabled && isSameSsh(previous, config)) {
-      links.update(linkNodes(config.inventory));
+    if (connections !== undefined && config.ssh.enabled && isSameSsh(previous, config)) {
+      connections.update(sshNodesOf(config.inventory));
       return;
     }
-    trackShutdown(links?.close());
-    links = openConnections(config);
+    trackShutdown(connections?.close());
+    connections = openConnections(config);
   };
 
   const dispatchConfig = (): void => {
     const { topology, inventory } = config;
-    const options = judgeOptionsOf(config, localZone(clock.now()));
-    store.dispatch({ kind: 'configured', topology, inventory, options, mode: modeOf(config, source, gate) });
+    const options = evaluationOptionsOf(config, localZone(clock.now()));
+    store.dispatch({
+      kind: 'configured',
+      topology,
+      inventory,
+      options,
+      mode: modeOf(config, source, policy),
+    });
   };
 
   const replaceSession = (previous: Config): void => {
-    const keptNodes = stayingNodes({ before: previous.inventory.nodes, now: config.inventory.nodes });
+    const keptNodes = unchangedNodeNames({ before: previous.inventory.nodes, now: config.inventory.nodes });
     for (const name of seenLines.keys()) if (!keptNodes.has(name)) seenLines.delete(name);
     session = newSession();
     const hasStarted = stopTicking !== undefined;
@@ -256,7 +267,7 @@ export const createApp = (options: AppOptions): App => {
       store.dispatch({ kind: 'loaded', data: { config: update } });
   };
   /** Returns `holds` if the newest valid configuration is now in effect, and `waits` if something still blocks it. */
-  const applyPending = (): Extract<Reloaded, 'holds' | 'waits'> => {
+  const applyPending = (): Extract<ReloadResult, 'holds' | 'waits'> => {
     if (pendingConfig === undefined) return 'holds';
     const until = reloadBlocker(store.getState(), session);
     if (until === undefined) {
@@ -278,12 +289,12 @@ export const createApp = (options: AppOptions): App => {
     return queriedSession === session ? data : collect(...args);
   };
 
-  const reload = (loaded: LoadedConfig, appliedNotice = CONFIG_APPLIED_NOTICE): Reloaded => {
+  const reload = (loaded: LoadedConfig, appliedNotice = CONFIG_APPLIED_NOTICE): ReloadResult => {
     nextAppliedNotice = appliedNotice;
     invalidStatus = loaded.ok ? undefined : { kind: 'bad', problems: loaded.problems };
     // An invalid file does not discard a valid configuration that is still waiting, above all not its restrictions.
     if (loaded.ok) {
-      const next = extraUnits.reduce(withUnit, loaded.config);
+      const next = extraUnits.reduce(withWatchedUnit, loaded.config);
       pendingConfig = isDeepStrictEqual(next, config) ? undefined : next;
     }
     // Restrictions on actions apply from now on, even if the rest has to wait.
@@ -295,8 +306,8 @@ export const createApp = (options: AppOptions): App => {
 
   return {
     store,
-    get links() {
-      return links;
+    get connections() {
+      return connections;
     },
     knownRoutes,
     signalFeed: (node) => session.signalFeed(node),
@@ -317,7 +328,7 @@ export const createApp = (options: AppOptions): App => {
       inbox.start();
       session.start();
       const tick = (): void => {
-        if (inbox.isResting() || canSkipTick(store.getState(), clock.now())) return;
+        if (inbox.isCoolingDown() || canSkipTick(store.getState(), clock.now())) return;
         // A delivery of waiting observations also updates the time, so no tick is needed then.
         if (!inbox.flush()) evaluateNow([]);
       };
@@ -328,7 +339,7 @@ export const createApp = (options: AppOptions): App => {
     watchUnit: (extraUnit) => {
       extraUnits.push(extraUnit);
       nextAppliedNotice = `${extraUnit.unit} is watched now`;
-      pendingConfig = withUnit(pendingConfig ?? config, extraUnit);
+      pendingConfig = withWatchedUnit(pendingConfig ?? config, extraUnit);
       return applyPending();
     },
     onConfigured: (listener) => {
@@ -340,7 +351,7 @@ export const createApp = (options: AppOptions): App => {
       watchesUnresolved = true;
       session.watchUnresolved();
     },
-    askAbout: (plans) => session.askAbout(plans),
+    refreshPlanInputs: (plans) => session.refreshPlanInputs(plans),
     collect,
     stop: async () => {
       pendingConfig = undefined;
@@ -349,17 +360,17 @@ export const createApp = (options: AppOptions): App => {
       logs.close();
       stopTicking?.();
       unsubscribe();
-      const [unfinishedActions] = await Promise.all([session.stop(links?.close), ...shutdowns]);
+      const [unfinishedActions] = await Promise.all([session.stop(connections?.close), ...shutdowns]);
       return unfinishedActions;
     },
   };
 };
 
 /** Whether this is only one more attempt to connect to a node that is known to be lost. */
-const isRetryOfLostNode = (cluster: Cluster, node: NodeName, link: LinkState): boolean =>
-  isOutOfReach(cluster, node) &&
-  isSshSilent(cluster.facts.links.get(node)) &&
-  (link.state === 'connecting' || isSshSilent(link));
+const isRetryOfLostNode = (cluster: Cluster, node: NodeName, connection: SshState): boolean =>
+  isNodeUnreachable(cluster, node) &&
+  isSshSilent(cluster.facts.connections.get(node)) &&
+  (connection.state === 'connecting' || isSshSilent(connection));
 
 const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason = false }: Policy): Mode => ({
   readOnly,
@@ -385,8 +396,9 @@ const clusterPartOf = ({ topology, inventory }: Config) => ({ topology, inventor
 const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...settings }: Config) => settings;
 
 const isSameSsh = (previous: Config, next: Config): boolean => {
-  const connectionSettings = ({ ssh: { sudo, sudoAsks, follow, checkRights, ...settings } }: Config) =>
-    settings;
+  const connectionSettings = ({
+    ssh: { sudo, sudoNeedsPassword, follow, checkRights, ...settings },
+  }: Config) => settings;
   return isDeepStrictEqual(connectionSettings(previous), connectionSettings(next));
 };
 
@@ -414,5 +426,5 @@ const reloadBlocker = (
   const action = runner?.running()[0];
   if (action !== undefined) return `${actionName(action.plan)} has ended`;
   if (state.ui.dialog !== undefined) return 'the confirmation is answered';
-  return state.ui.away ? 'the terminal is back' : undefined;
+  return state.ui.isTerminalHandedOver ? 'the terminal is back' : undefined;
 };

@@ -1,11 +1,11 @@
 /** Reads the facts that come from the audit file: maintenance, and the attempts that have just failed. */
 
 import { failedAttemptObservations, failedAttemptsIn } from '../act/audit/failed-attempts.ts';
-import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance.ts';
+import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance-windows.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
 import type { Config } from '../config/types.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
-import { MAX_MAINTENANCE_MS } from '../model/maintenance.ts';
+import { MAX_MAINTENANCE_MS } from '../model/maintenance-windows.ts';
 import type { Observation } from '../model/observation.ts';
 
 /**

@@ -7,16 +7,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
-import { type AnswerVerdict, namedFault, readAnswer } from '../facts/answer.ts';
-import { COMMAND_INTERVAL_MS, HUNG_PAUSE_MS } from '../model/checks/kinds.ts';
+import { interpretResponse, type ResponseVerdict, statusFaultOf } from '../facts/health-response.ts';
+import { COMMAND_INTERVAL_MS, HUNG_COMMAND_BACKOFF_MS } from '../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
-import { share } from '../model/share.ts';
+import { reuseIfEqual } from '../model/structural-sharing.ts';
 import { needsLogin, scheduleOf } from '../model/topology/check-schedule.ts';
 import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
+import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../model/topology.ts';
-import { DOOR, type UnitName } from '../model/topology.ts';
+import { ENTRY_POINT_SERVICE, type UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
 import type { PollTaskOptions } from './poll-options.ts';
@@ -42,12 +42,12 @@ const commandIntervalMs = (
   // Each run may leave a process that cannot be killed.
   return Math.max(
     intervalMs,
-    lastResult.phases.totalMs + Math.min(COMMAND_COOLDOWN_MS * 2 ** hangs, HUNG_PAUSE_MS),
+    lastResult.phases.totalMs + Math.min(COMMAND_COOLDOWN_MS * 2 ** hangs, HUNG_COMMAND_BACKOFF_MS),
   );
 };
 
 /** The parts of a response whose change wakes a stable node. */
-const significantFields = (verdict: AnswerVerdict | undefined) => [
+const significantFields = (verdict: ResponseVerdict | undefined) => [
   verdict?.reason?.kind,
   verdict?.raft,
   verdict?.clusterSize,
@@ -61,7 +61,7 @@ const cheapestCheck = (targets: readonly CheckTarget[]): readonly CheckTarget[] 
 type CheckHistory = {
   readonly lastResult?: ProbeResult;
   /** The meaning of the last response, if the check passed. It keeps its identity while the responses are equal. */
-  readonly verdict?: AnswerVerdict;
+  readonly verdict?: ResponseVerdict;
   /** The length of the current run of passes, or of failures. */
   readonly streak: number;
   readonly hangsInRow: number;
@@ -87,11 +87,11 @@ const addResult = (
 ): CheckHistory => {
   const { lastResult } = history;
   const streak = lastResult?.ok === result.ok ? history.streak + 1 : 1;
-  const isSameFailure = !result.ok && failureKind(lastResult) === result.failure.kind && !result.answer;
+  const isSameFailure = !result.ok && failureKind(lastResult) === result.failure.kind && !result.response;
   const staysConfirmed = history.isConfirmed && spec.kind !== 'command';
   return {
     lastResult: result,
-    verdict: result.ok ? share(history.verdict, readAnswer(spec, result)) : undefined,
+    verdict: result.ok ? reuseIfEqual(history.verdict, interpretResponse(spec, result)) : undefined,
     streak,
     hangsInRow: failureKind(result) === 'hung' ? history.hangsInRow + 1 : 0,
     repeatedFailures: isSameFailure ? history.repeatedFailures + 1 : 0,
@@ -101,7 +101,7 @@ const addResult = (
 
 /** The tasks of the checks, and the functions that run some of them early. */
 export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: NodeName) => void) => {
-  const { config, probe, clock, observe, isAwaited, cluster, pollNow, calm } = options;
+  const { config, probe, clock, observe, isActionWaiting, cluster, pollNow, stability } = options;
   const { topology, inventory, poll } = config;
   const targets = expectedTargets(topology, inventory);
   const commandChecks = targets.filter(({ spec }) => spec.kind === 'command');
@@ -116,7 +116,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
 
   /** A node counts as lost only when all its checks are silent. So if one is silent, the others do not wait their turn. */
   const probeFirstTime: Prober['probe'] = async (target, signal) => {
-    const cancel = clock.afterServed(FIRST_RESPONSE_MS, () => {
+    const cancel = clock.afterActiveMs(FIRST_RESPONSE_MS, () => {
       slowNodes.add(target.node);
       if (slowNodes.size <= SLOW_NODES_MAX) runUnpolled(target.node);
     });
@@ -126,17 +126,17 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   };
 
   const wakeService = (name: ServiceName): void => {
-    for (const { node, service } of targets) if (service === name) calm?.wake(node);
+    for (const { node, service } of targets) if (service === name) stability?.wake(node);
   };
 
   /** A member of a group wakes the other members too, so that the old and the new leader do not appear together. */
   const wakeOnChange = (
     target: CheckTarget,
-    previous: AnswerVerdict | undefined,
-    current: AnswerVerdict | undefined,
+    previous: ResponseVerdict | undefined,
+    current: ResponseVerdict | undefined,
   ): void => {
     if (isDeepStrictEqual(significantFields(previous), significantFields(current))) return;
-    calm?.wake(target.node);
+    stability?.wake(target.node);
     if ((previous?.raft ?? current?.raft) !== undefined) wakeService(target.service);
   };
 
@@ -158,8 +158,8 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   /** Whether a failed check keeps its interval instead of backing off. */
   const keepsInterval = (target: CheckTarget, result: ProbeResult & { ok: false }): boolean =>
     // One such result can make a whole service count as down, so it must stay current.
-    target.service === DOOR ||
-    namedFault(readAnswer(target.spec, result).reason)?.refuses === true ||
+    target.service === ENTRY_POINT_SERVICE ||
+    statusFaultOf(interpretResponse(target.spec, result).reason)?.refuses === true ||
     // During a longer pause, the server would close the existing connection, the only proof that it still works.
     result.failure.kind === 'only-old' ||
     // The end of a start must be seen soon.
@@ -180,8 +180,8 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       const isKnownFailure = history.repeatedFailures > failuresToConfirm;
       const isSameResponse = previousVerdict !== undefined && history.verdict === previousVerdict;
       const isRoutine = isKnownFailure || (isSameResponse && isTimelyPass(target, result));
-      observe({ kind: 'probe', check: target.id, result }, isRoutine && !isAwaited?.());
-      if (!isTimelyPass(target, result)) calm?.wake(target.node);
+      observe({ kind: 'probe', check: target.id, result }, isRoutine && !isActionWaiting?.());
+      if (!isTimelyPass(target, result)) stability?.wake(target.node);
       // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
       if (wasOk && failureKind(result) === 'only-old') wakeService(target.service);
       if (!isRoutine && wasOk !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
@@ -197,9 +197,9 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
     return {
       id: target.id,
       intervalMs,
-      patience: failuresToConfirm,
-      paceMs: () => {
-        const needsFullRate = !history.isConfirmed || (spec.isSecondary && !calm?.isCalm(target.node));
+      failuresBeforeBackoff: failuresToConfirm,
+      nextIntervalMs: () => {
+        const needsFullRate = !history.isConfirmed || (spec.isSecondary && !stability?.isStable(target.node));
         if (needsFullRate) return Math.min(intervalMs, poll.intervalMs);
         return isCommand ? commandIntervalMs(intervalMs, history.lastResult, history.hangsInRow) : intervalMs;
       },
@@ -224,15 +224,16 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       idsOn(node, ({ spec }) => spec.intervalMs === undefined && spec.kind !== 'tcp'),
     secondaryChecksOn: (node: NodeName) => idsOn(node, ({ spec }) => spec.isSecondary === true),
     /** Returns the ids of a node's checks, except for commands that have just run. */
-    restedOn: (node: NodeName) => idsOn(node, ({ id }) => (cooldownEndsMs.get(id) ?? 0) <= clock.monotonic()),
+    runnableChecksOn: (node: NodeName) =>
+      idsOn(node, ({ id }) => (cooldownEndsMs.get(id) ?? 0) <= clock.monotonic()),
     /** Polls the checks of units that have just started or stopped, because their last results are outdated. */
-    checkMoved: (node: NodeName, units: ReadonlySet<UnitName>): void => {
+    recheckChangedUnits: (node: NodeName, units: ReadonlySet<UnitName>): void => {
       const nodeTopology = topologyAt(config, node);
       const services = new Set([...units].map((unit) => serviceByUnit(nodeTopology, unit)?.name));
       void pollNow(idsOn(node, ({ service }) => services.has(service)));
     },
     /** Polls the failing checks of a node now, despite their backoff, because what they waited for may have happened. */
-    checkFailing: (node: NodeName): void => {
+    recheckFailing: (node: NodeName): void => {
       const isFailing = ({ id, instance }: CheckTarget): boolean => {
         const check = cluster()
           .instances.get(instance)

@@ -10,17 +10,17 @@ import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
 import type { Finding } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation } from '../model/observation.ts';
-import { CALM_INTERVAL_MS, RARE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
-import type { NodeCollector } from '../observe/poll/node-collector.ts';
-import type { PollTask } from '../observe/poll/poller.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
+import { RARE_INTERVAL_MS, STABLE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
 import {
   type Collected,
   type CollectRequest,
-  isAboutFault,
+  runsAtFault,
   type Trigger,
   type ViewData,
-} from '../observe/systemd/collector.ts';
+} from '../observe/collect/collector.ts';
+import type { NodeCollector } from '../observe/poll/node-collector.ts';
+import type { PollTask } from '../observe/poll/poller.ts';
+import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { PollTaskOptions } from './poll-options.ts';
 
 /** The id of a collector's task. The task of the snapshot has the name `units`. */
@@ -29,7 +29,7 @@ export const taskId = (node: NodeName, collector: string): string => `${node}#${
 /** A fault collector that gets no result is retried this many times, once after each later snapshot. */
 const RETRIES = 3;
 
-/** The shortest time between two runs of a fault collector that a daemon-reload or `againWhile` repeats. */
+/** The shortest time between two runs of a fault collector that a daemon-reload or `repeatsWhile` repeats. */
 const COLLECTOR_COOLDOWN_MS = 15_000;
 
 /** These triggers query all nodes, so they share a queue. A confirmation queries few nodes, and bypasses it. */
@@ -46,7 +46,8 @@ const mergeRequests = (callers: readonly WaitingCaller[]): CollectRequest => {
 };
 
 /** A fault counts as new when this key changes. A recurring fault keeps its key. */
-const faultKey = ({ id, kind, where, rhythm }: Finding): string => (rhythm ? id : `${id} ${kind} ${where}`);
+const faultKey = ({ id, kind, where, recurrence }: Finding): string =>
+  recurrence ? id : `${id} ${kind} ${where}`;
 
 /** A collector on one node, and the requests for its next run. */
 type CollectorState = NodeCollector['collectors'][number] & {
@@ -72,10 +73,10 @@ export const collectorTasks = ({
   nodes,
   clock,
   observe,
-  isAwaited,
+  isActionWaiting,
   cluster,
   pollNow,
-  calm,
+  stability,
 }: PollTaskOptions) => {
   const collectorsByNode = new Map(
     nodes.map(({ node: { name: node }, collectors }) => [
@@ -115,8 +116,8 @@ export const collectorTasks = ({
   /** Runs the collectors of a trigger on one node. Fault collectors wait for its first snapshot, and are retried. */
   const fire = (node: NodeName, trigger: Trigger): void => {
     const dueCollectors = triggeredCollectors(node, trigger);
-    void pollNow(dueCollectors.filter((collector) => !isAboutFault(collector)).map(({ id }) => id));
-    for (const collector of dueCollectors.filter(isAboutFault)) scheduleRun(collector, trigger);
+    void pollNow(dueCollectors.filter((collector) => !runsAtFault(collector)).map(({ id }) => id));
+    for (const collector of dueCollectors.filter(runsAtFault)) scheduleRun(collector, trigger);
     runPending(node);
   };
   const collect: Collect = async (node, trigger, request = {}) => {
@@ -136,38 +137,40 @@ export const collectorTasks = ({
 
   /** A result that the facts already hold need not be evaluated or recorded. */
   const isInFacts = (observation: Observation): boolean =>
-    'answer' in observation &&
-    isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.answer);
+    'response' in observation &&
+    isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.response);
   const report = (collector: CollectorState, observation: Observation): void => {
     if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
     collector.lastObservation = observation;
-    observe(observation, collector.isRoutine?.(observation) === true && !isAwaited?.());
+    observe(observation, collector.isRoutine?.(observation) === true && !isActionWaiting?.());
   };
   const isFirstOfKind = (result: Collected | undefined): boolean =>
-    result !== undefined && 'answer' in result && !cluster().facts[result.kind].has(result.node);
+    result !== undefined && 'response' in result && !cluster().facts[result.kind].has(result.node);
   /** Runs a collector once, for all callers that have come before. Resolves with whether it got a result. */
   const runCollector = async (
     { node, blindSpots }: NodeCollector,
     collector: CollectorState,
     signal: AbortSignal,
   ) => {
-    const [pending, callers] = [collector.pending, collector.callers.splice(0)];
+    const pending = collector.pending;
+    const callers = collector.callers.splice(0);
     collector.pending = undefined;
     collector.lastRunMs = clock.monotonic();
     const request = mergeRequests(callers);
-    const read = async () => (signal.aborted ? undefined : collector.ask(signal, request));
+    const read = async () => (signal.aborted ? undefined : collector.collect(signal, request));
     const isForView = [pending, ...callers].some(
       (requester) => requester && VIEW_TRIGGERS.includes(requester.trigger),
     );
     const result = await (isForView ? viewQueue.add(read) : read());
     // `feeds` names a collector that reports data which this one has read. It must run before the first result is used.
-    if (collector.feeds && isFirstOfKind(result)) await pollNow([taskId(node.name, collector.feeds)]);
+    if (collector.suppliesCollector && isFirstOfKind(result))
+      await pollNow([taskId(node.name, collector.suppliesCollector)]);
     if (signal.aborted) return false;
     if (result === undefined && pending?.retries)
       collector.pending ??= { ...pending, retries: pending.retries - 1 };
     const spots = blindSpots();
     if (!isDeepStrictEqual(spots, cluster().facts.blindSpots.get(node.name) ?? []))
-      observe({ kind: 'blindSpots', node: node.name, answer: spots }, !isAwaited?.());
+      observe({ kind: 'blindSpots', node: node.name, response: spots }, !isActionWaiting?.());
     if (result?.kind === 'view') for (const caller of callers) caller.data = result.data;
     else if (result) report(collector, result);
     collector.hasResult = result !== undefined;
@@ -177,10 +180,10 @@ export const collectorTasks = ({
   const taskOf = (nodeCollector: NodeCollector, collector: CollectorState): PollTask => ({
     id: collector.id,
     intervalMs: collector.everyMs ?? Infinity,
-    paceMs: () => {
-      if (!calm?.isCalm(nodeCollector.node.name) || !collector.maySlowDown())
+    nextIntervalMs: () => {
+      if (!stability?.isStable(nodeCollector.node.name) || !collector.maySlowDown())
         return collector.everyMs ?? Infinity;
-      return collector.changesRarely && collector.hasResult ? RARE_INTERVAL_MS : CALM_INTERVAL_MS;
+      return collector.changesRarely && collector.hasResult ? RARE_INTERVAL_MS : STABLE_INTERVAL_MS;
     },
     run: (signal) => runCollector(nodeCollector, collector, signal),
   });
@@ -201,7 +204,7 @@ export const collectorTasks = ({
     ): void => {
       for (const collector of collectorsOn(nodeCollector.node.name)) {
         if (collector.isDue?.(snapshot, previous, nodeCollector)) void pollNow([collector.id]);
-        if (collector.againWhile?.(cluster(), nodeCollector.node)) scheduleRun(collector, 'reload');
+        if (collector.repeatsWhile?.(cluster(), nodeCollector.node)) scheduleRun(collector, 'reload');
       }
       runPending(nodeCollector.node.name);
     },

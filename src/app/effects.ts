@@ -1,12 +1,12 @@
 /** Maps each kind of effect that the store emits to its handler. A kind without a handler does not compile. */
 
 import type { NodeName } from '../model/inventory.ts';
-import type { Links } from '../observe/ssh/control.ts';
-import type { createLogSessions } from '../observe/systemd/log-sessions.ts';
+import type { createLogSessions } from '../observe/journal/log-sessions.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
 import type { Effect, EffectHandlers } from '../state/effects.ts';
 import { isRemotePageOpen } from '../state/remote-page.ts';
 import type { AppStore } from '../state/store.ts';
-import { runAndShowOutput } from './remote-pages/output.ts';
+import { runAndShowOutput } from './remote-pages/command-output.ts';
 import { readPage } from './remote-pages/read.ts';
 import type { ClusterSession } from './session.ts';
 
@@ -32,33 +32,33 @@ type EffectParts = {
   readonly store: AppStore;
   readonly logs: ReturnType<typeof createLogSessions>;
   readonly session: () => ClusterSession;
-  readonly links: () => Links | undefined;
+  readonly connections: () => SshPool | undefined;
 };
 
 /** The handlers for the live store. The store of a replay must never get them, because some change nodes. */
 export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind> => {
-  const { store, logs, session, links } = parts;
+  const { store, logs, session, connections } = parts;
   const refuseWithoutSsh = (): void =>
     store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
   return {
     plan: ({ request }) => session().showPlan(request),
     'run-plan': ({ plan, reason, outputPage }) => {
       const { rollouts } = session();
-      const request = { reason, hasTypedName: !!plan.typed };
+      const request = { reason, hasTypedName: !!plan.confirmationText };
       if (rollouts === undefined) return refuseWithoutSsh();
       if (outputPage === undefined) return rollouts.execute(plan, request);
       return runAndShowOutput(rollouts, plan, request, (lines) =>
         store.dispatch({ kind: 'remote-page', remotePage: { request: outputPage, lines } }),
       );
     },
-    'steer-rollout': ({ id, how }) => session().rollouts?.steer(id, how),
+    'control-rollout': ({ id, how }) => session().rollouts?.steer(id, how),
     maintenance: ({ request }) => session().recordMaintenance(request),
     'open-logs': ({ request }) => logs.open(request),
     'close-logs': () => logs.close(),
     'read-remote-page': async ({ request }) => {
       // Nodes that still wait for their turn are not asked for a page that is closed.
       const connectionWhileOpen = (node: NodeName) =>
-        isRemotePageOpen(store.getState(), request) ? links()?.link(node) : undefined;
+        isRemotePageOpen(store.getState(), request) ? connections()?.connection(node) : undefined;
       const lines = await readPage(request, store.getState().cluster, connectionWhileOpen);
       store.dispatch({ kind: 'remote-page', remotePage: { request, lines } });
     },

@@ -1,25 +1,25 @@
 /** Supplies the events view from the nodes' journals, with events from before the console's start, and sudo calls. */
 
-import { manualActs } from '../act/audit/recent.ts';
+import { manualSudoCommands } from '../act/audit/recent-actions.ts';
 import { readRecentAudit } from '../act/audit-file/read.ts';
-import { asActs } from '../history/incident/acts.ts';
+import { sudoCommandsAsActions } from '../history/incident/operator-actions.ts';
 import { unitEvents } from '../history/journals/unit-events.ts';
-import type { JournalEvent } from '../logs/model.ts';
-import type { SudoAct } from '../logs/sudo-acts.ts';
+import type { JournalEvent } from '../logs/log-types.ts';
+import type { LoggedSudoCommand } from '../logs/sudo-commands.ts';
 import type { ClusterEvent, ClusterFacts } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
-import { sentenceList } from '../model/text/durations.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
+import { sentenceList } from '../model/text/phrases.ts';
+import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import { topFrame } from '../state/state.ts';
 import type { App } from './app.ts';
-import { sentCommands } from './recent.ts';
+import { sentCommands } from './recent-actions.ts';
 
 const HISTORY_MS = 24 * 3_600_000;
 
 /** True once the node is connected and its clock is known, so that the times of several nodes can be compared. */
-const isReady = ({ links, units }: ClusterFacts, node: NodeName): boolean =>
-  links.get(node)?.state === 'up' && units.has(node);
+const isReady = ({ connections, units }: ClusterFacts, node: NodeName): boolean =>
+  connections.get(node)?.state === 'up' && units.has(node);
 
 const nodeOf = ({ subject }: ClusterEvent): NodeName | undefined => {
   if (subject.kind === 'instance') return subject.node;
@@ -36,7 +36,7 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
   const journalReads = new Map<NodeName, Promise<void>>();
   const pastEvents = new Map<NodeName, readonly JournalEvent[]>();
   const unreadableNodes: NodeName[] = [];
-  const sudoLogs = new Map<NodeName, readonly SudoAct[]>();
+  const sudoLogs = new Map<NodeName, readonly LoggedSudoCommand[]>();
   let isActive = false;
 
   const readJournal = async (name: NodeName): Promise<void> => {
@@ -57,15 +57,18 @@ export const createJournals = ({ store, config, collect }: Pick<App, 'store' | '
   };
 
   const readSudoLog = async (name: NodeName): Promise<void> => {
-    const { sudoActs = [] } = await collect(name, 'manual-actions', { withinMs: HISTORY_MS });
-    if (!isActive || sudoActs.length === 0) return;
-    sudoLogs.set(name, sudoActs);
+    const { sudoActions = [] } = await collect(name, 'manual-actions', { withinMs: HISTORY_MS });
+    if (!isActive || sudoActions.length === 0) return;
+    sudoLogs.set(name, sudoActions);
     const { entries } = await readRecentAudit(config().audit.file).catch(() => ({ entries: [] }));
     const state = store.getState();
-    const manualCommands = manualActs([...sudoLogs.values()].flat(), [...entries, ...sentCommands(state)]);
+    const manualCommands = manualSudoCommands([...sudoLogs.values()].flat(), [
+      ...entries,
+      ...sentCommands(state),
+    ]);
     store.dispatch({
       kind: 'loaded',
-      data: { manualActs: asActs(manualCommands, (node) => topologyAt(state, node)) },
+      data: { manualActions: sudoCommandsAsActions(manualCommands, (node) => topologyAt(state, node)) },
     });
   };
 

@@ -4,35 +4,35 @@
  * `fall` is the setting for how many failures in a row confirm a fault.
  */
 
-import { judgeOptionsOf, probeOptionsOf } from '../config/judge-options.ts';
+import { evaluationOptionsOf, probeOptionsOf } from '../config/evaluation-options.ts';
 import { saveServiceHistory } from '../config/service-history.ts';
 import type { Config } from '../config/types.ts';
 import { nodesToDiagnose } from '../diagnose/clues/clues.ts';
+import { evaluateCluster } from '../diagnose/evaluate.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { isLagUndecided } from '../diagnose/health/replication.ts';
-import { judge } from '../diagnose/judge.ts';
 import { suspicionOf } from '../diagnose/signals/waits.ts';
-import { emptyFacts, failureOf, observe } from '../facts/fold-facts.ts';
-import { lagOfPoll } from '../facts/own-lag.ts';
-import { readable } from '../facts/readable.ts';
+import { lagOfPoll } from '../facts/console-lag.ts';
+import { applyObservations, emptyFacts, failureOf } from '../facts/fold-facts.ts';
+import { isolateUnreadable } from '../facts/unreadable-observations.ts';
 import { type Clock, localZone } from '../lib/clock.ts';
 import { pause } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
-import type { Cluster, JudgeOptions } from '../model/cluster.ts';
+import type { Cluster, EvaluationOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import { assessmentOf } from '../model/lookup.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
-import { isFailing } from '../model/unit.ts';
+import { isFailing } from '../model/unit-state.ts';
 import type { Prober } from '../observe/checks/prober.ts';
+import { runsAtFault } from '../observe/collect/collector.ts';
 import type { Network } from '../observe/network.ts';
 import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller, type Poller } from '../observe/poll/poller.ts';
-import type { Links } from '../observe/ssh/control.ts';
-import { isAboutFault } from '../observe/systemd/collector.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
 import { readAuditFacts } from './audit-facts.ts';
 import { taskId } from './collector-tasks.ts';
-import { ownActionsIn } from './own-actions.ts';
+import { consoleActionsReader } from './console-actions.ts';
 import { pollTasks } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
@@ -45,14 +45,14 @@ const LOGIN_MAX_MS = 60_000;
 type ScheduledCollector = NodeCollector['collectors'][number];
 
 const isPeriodic = (collector: ScheduledCollector): boolean =>
-  collector.everyMs !== undefined && !isAboutFault(collector);
+  collector.everyMs !== undefined && !runsAtFault(collector);
 /** In the console, these collectors run when a feed or a snapshot shows a change. */
 const replacesFeed = ({ everyMs, isDue }: ScheduledCollector): boolean =>
   everyMs === undefined && isDue !== undefined;
 /** This collector runs after that of the log files, and again at a fault, when any new line may be a clue. */
 const reportsLogs = ({ name }: ScheduledCollector): boolean => name === 'logErrors';
 
-export type OnceOptions = {
+export type PollOnceOptions = {
   readonly clock: Clock;
   readonly network?: Network;
   /** In [0, 1). */
@@ -61,19 +61,19 @@ export type OnceOptions = {
   /** Called with a sentence for each answer that could not be evaluated. */
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
-  readonly onTrouble?: () => void;
+  readonly onProblem?: () => void;
 };
 
 /** Wraps a prober for checks that may need ssh. `ensureLogin` logs in to all nodes at its first call. */
-const withLogin = (prober: Prober, links: Links | undefined, stopped: AbortSignal) => {
+const withLogin = (prober: Prober, connections: SshPool | undefined, stopped: AbortSignal) => {
   let login: Promise<unknown> | undefined;
   const ensureLogin = (): Promise<unknown> | undefined => {
-    login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
+    login ??= connections?.preflight({ interactive: false, write: () => {}, signal: stopped });
     return login;
   };
   /** Repeats a check that failed before the login: behind a jump host, ssh may have to carry the check. */
   const probeAfterLogin = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
-    const connection = target.via === undefined ? links?.link(target.node) : undefined;
+    const connection = target.via === undefined ? connections?.connection(target.node) : undefined;
     const wasLoggedIn = connection?.state().state === 'up';
     const result = await prober.probe(target, signal);
     if (result.ok || connection === undefined || wasLoggedIn) return result;
@@ -88,19 +88,19 @@ const withLogin = (prober: Prober, links: Links | undefined, stopped: AbortSigna
 const createEvaluator = (
   config: Config,
   targets: readonly CheckTarget[],
-  { clock, onFault }: OnceOptions,
+  { clock, onFault }: PollOnceOptions,
 ) => {
   const { topology, inventory } = config;
   // systemd is polled before the first evaluation, so no time needs to be allowed for a first poll.
-  const options = { ...judgeOptionsOf(config, localZone(clock.now())), firstPollMs: 0 };
+  const options = { ...evaluationOptionsOf(config, localZone(clock.now())), firstPollMs: 0 };
   const startedAtMs = clock.now();
   const startedMonotonicMs = clock.monotonic();
-  const startedActiveMs = clock.served();
+  const startedActiveMs = clock.activeMs();
   // Polling continues until the slowest check has answered, and the first results must not be stale by then. A result
   // is stale after three intervals, so the interval is at least half of the time taken.
-  const currentOptions = (): JudgeOptions => {
+  const currentOptions = (): EvaluationOptions => {
     const tookMs = clock.monotonic() - startedMonotonicMs;
-    const lag = lagOfPoll(tookMs, tookMs - (clock.served() - startedActiveMs));
+    const lag = lagOfPoll(tookMs, tookMs - (clock.activeMs() - startedActiveMs));
     const intervalMs = Math.max(options.intervalMs, tookMs / 2);
     return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
   };
@@ -108,20 +108,33 @@ const createEvaluator = (
   /** The observations that the next evaluation adds to the facts. */
   const pendingObservations: Observation[] = [];
   const noFacts = emptyFacts(targets, inventory.nodes, startedAtMs);
-  const initialCluster = judge({ topology, inventory, facts: noFacts, options, nowMs: startedAtMs });
+  const initialCluster = evaluateCluster({
+    topology,
+    inventory,
+    facts: noFacts,
+    options,
+    nowMs: startedAtMs,
+  });
   let latest: Cluster | undefined;
   const evaluatePending = (): Cluster => {
     const previous = latest;
     const evaluateBatch = (batch: readonly Observation[]): Cluster => {
-      const facts = observe(previous?.facts ?? noFacts, batch);
-      return judge({ topology, inventory, facts, options: currentOptions(), nowMs: clock.now(), previous });
+      const facts = applyObservations(previous?.facts ?? noFacts, batch);
+      return evaluateCluster({
+        topology,
+        inventory,
+        facts,
+        options: currentOptions(),
+        nowMs: clock.now(),
+        previous,
+      });
     };
     const newObservations = pendingObservations.splice(0);
     const firstAttempt = tryRead(() => evaluateBatch(newObservations));
     // If the evaluation throws, it is repeated without the observations that cause the error.
     const { observations, faults } = firstAttempt.ok
       ? { observations: newObservations, faults: [] }
-      : readable(newObservations, evaluateBatch);
+      : isolateUnreadable(newObservations, evaluateBatch);
     for (const fault of faults) onFault(fault);
     latest = firstAttempt.ok ? firstAttempt.value : evaluateBatch(observations);
     return latest;
@@ -133,7 +146,7 @@ const createEvaluator = (
 /** The parts that all steps of the poll share. */
 type PollRun = {
   readonly config: Config;
-  readonly context: OnceOptions;
+  readonly context: PollOnceOptions;
   readonly targets: readonly CheckTarget[];
   readonly nodes: readonly NodeCollector[];
   readonly poller: Poller;
@@ -198,7 +211,8 @@ const pollNode = async (
     await poller.pollNow([taskId(node, 'units')]);
     const kind = pendingObservations.slice(earlierCount).find(isAboutNode)?.kind;
     // The task reports the connection only if it is up while systemd does not respond over it.
-    if (kind !== 'link') pendingObservations.push({ kind: 'link', node, link: host.link.state() });
+    if (kind !== 'connection')
+      pendingObservations.push({ kind: 'connection', node, connection: host.connection.state() });
     return kind === 'units';
   };
   if (!(await takeSnapshot())) return;
@@ -228,7 +242,7 @@ const diagnoseNodes = async (
   if (faultyHosts.length + suspectHosts.length === 0) return cluster;
   await Promise.all([
     ...faultyHosts.map((host) =>
-      runCollectors(poller, host, (collector) => isAboutFault(collector) || reportsLogs(collector)),
+      runCollectors(poller, host, (collector) => runsAtFault(collector) || reportsLogs(collector)),
     ),
     ...suspectHosts.map((host) => runCollectors(poller, host, ({ name }) => name === 'limits')),
   ]);
@@ -256,12 +270,12 @@ const pollAndEvaluate = async (run: PollRun): Promise<Cluster> => {
   const auditFacts = await readAuditFacts(config, context.clock.now(), context.onFault);
   pendingObservations.push(...auditFacts);
   const { causes, facts } = evaluatePending();
-  if (causes.length > 0) context.onTrouble?.();
+  if (causes.length > 0) context.onProblem?.();
 
   const respondingHosts = nodes.filter(({ node }) => facts.units.has(node.name));
   // Memory is read only for unhealthy units, which are known only after a first evaluation.
-  const memoryReads = respondingHosts.map(async ({ node, askMemory }) => {
-    const snapshot = await askMemory(context.stopped).catch(() => undefined);
+  const memoryReads = respondingHosts.map(async ({ node, readMemoryUsage }) => {
+    const snapshot = await readMemoryUsage(context.stopped).catch(() => undefined);
     if (snapshot !== undefined) pendingObservations.push({ kind: 'units', node: node.name, snapshot });
   });
   await Promise.all([secondPoll, ...memoryReads]);
@@ -285,8 +299,8 @@ const pollAndEvaluate = async (run: PollRun): Promise<Cluster> => {
 /** Polls every check, failed and slow ones up to `fall` times, and evaluates the results. */
 export const pollOnce = async (
   config: Config,
-  links: Links | undefined,
-  context: OnceOptions,
+  connections: SshPool | undefined,
+  context: PollOnceOptions,
 ): Promise<Cluster> => {
   const { topology, inventory } = config;
   const { clock, random, stopped } = context;
@@ -295,20 +309,20 @@ export const pollOnce = async (
     ...probeOptionsOf(config),
     clock,
     random,
-    link: (node) => links?.link(node),
+    connection: (node) => connections?.connection(node),
   });
   const targets = expectedTargets(topology, inventory).map(withoutInterval);
-  const { ensureLogin, probeAfterLogin } = withLogin(prober, links, stopped);
+  const { ensureLogin, probeAfterLogin } = withLogin(prober, connections, stopped);
   // A check over ssh would otherwise use up its time with the login.
   if (targets.some(({ via }) => via === 'ssh')) await ensureLogin();
 
   const evaluator = createEvaluator(config, targets, context);
   const results = new Map(targets.map(({ id }): [string, ProbeResult[]] => [id, []]));
-  const nodes = nodeCollectors(config, links?.link, {
+  const nodes = nodeCollectors(config, connections?.connection, {
     clock,
     isOnce: true,
-    ownActions: ownActionsIn(config),
-    also: ['backlog', 'logSamples'],
+    readConsoleActions: consoleActionsReader(config),
+    optInCollectors: ['backlog', 'logSamples'],
     cluster: evaluator.latestCluster,
   });
   const tasks = pollTasks({
@@ -318,7 +332,7 @@ export const pollOnce = async (
     probe: async (target, signal) => {
       const result = await probeAfterLogin(target, signal);
       results.get(target.id)?.push(result);
-      if (failureOf(target, result) !== undefined) context.onTrouble?.();
+      if (failureOf(target, result) !== undefined) context.onProblem?.();
       return result;
     },
     loginMs: Math.min(LOGIN_MAX_MS, LOGIN_BATCH_MS * Math.ceil(inventory.nodes.length / LOGIN_BATCH_SIZE)),
@@ -356,7 +370,8 @@ const withoutInterval = (target: CheckTarget): CheckTarget => {
  * result that was slow because this process was busy, as is common during the first handshakes, counts as neither.
  */
 const isConfirmed = (target: CheckTarget, results: readonly ProbeResult[], fall: number): boolean => {
-  let [failuresInRow, slowInRow] = [0, 0];
+  let failuresInRow = 0;
+  let slowInRow = 0;
   for (const result of results) {
     const hasFailed = failureOf(target, result) !== undefined;
     if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) return true;

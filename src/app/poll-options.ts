@@ -6,8 +6,8 @@ import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Observation } from '../model/observation.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { Calm } from '../observe/poll/calm.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
+import type { NodeStability } from '../observe/poll/node-stability.ts';
 import type { Poller } from '../observe/poll/poller.ts';
 
 export type PollTaskOptions = {
@@ -20,11 +20,11 @@ export type PollTaskOptions = {
   /** `isRoutine`: the result can wait for the next tick of the clock. */
   readonly observe: (observation: Observation, isRoutine?: boolean) => void;
   /** Takes observations that must be drawn at once. */
-  readonly push?: (observation: Observation) => void;
+  readonly observeUrgently?: (observation: Observation) => void;
   /** Whether an action waits for the next poll, whatever its result. */
-  readonly isAwaited?: () => boolean;
+  readonly isActionWaiting?: () => boolean;
   /** Tracks which nodes are stable, and may be polled less often. Absent: every node is polled at the full rate. */
-  readonly calm?: Calm;
+  readonly stability?: NodeStability;
   /** The newest evaluation. */
   readonly cluster: () => Cluster;
   readonly pollNow: Poller['pollNow'];

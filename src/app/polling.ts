@@ -6,13 +6,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
-import { unreadFailure } from '../facts/readable.ts';
+import { unreadFailure } from '../facts/unreadable-observations.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits, SshFailure } from '../model/observation.ts';
-import { CALM_INTERVAL_MS } from '../model/topology/check-schedule.ts';
+import { STABLE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
 import { runsOn } from '../model/topology/graph.ts';
-import { isPattern } from '../model/topology/service-units.ts';
-import { isNewBoot, unitIn } from '../model/unit.ts';
+import { isUnitGlob } from '../model/topology/service-units.ts';
+import { isNewBoot, unitIn } from '../model/unit-state.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
 import { runState } from '../observe/systemd/unit-signals.ts';
@@ -24,8 +24,8 @@ import type { PollTaskOptions } from './poll-options.ts';
  * Whether to check the account's rights. A read-only console does not need them, and a sudo that asks for a password
  * does not answer without it.
  */
-export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>): boolean =>
-  ssh.enabled && ssh.checkRights && !readOnly && !(ssh.sudo && ssh.sudoAsks);
+export const shouldCheckRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>): boolean =>
+  ssh.enabled && ssh.checkRights && !readOnly && !(ssh.sudo && ssh.sudoNeedsPassword);
 
 /** Whether nothing has changed but the time and the usage of CPU and memory, which need not be drawn at once. */
 const isUnchanged = (snapshot: NodeUnits, previous: NodeUnits | undefined): boolean => {
@@ -47,10 +47,10 @@ const outdatedUnitsKey = ({ units }: NodeUnits): string =>
 /** Reports the snapshots of one node. A failure to take one is reported as a failure of the node's ssh connection. */
 const createSnapshotReporter = (
   nodeCollector: NodeCollector,
-  { loginMs, clock, observe, push = observe, isAwaited, calm }: PollTaskOptions,
+  { loginMs, clock, observe, observeUrgently = observe, isActionWaiting, stability }: PollTaskOptions,
   onReported: (nodeCollector: NodeCollector, snapshot: NodeUnits, previous: NodeUnits | undefined) => void,
 ) => {
-  const { link } = nodeCollector;
+  const { connection } = nodeCollector;
   const node = nodeCollector.node.name;
   let previous: NodeUnits | undefined;
   /** Undefined after a successful snapshot. */
@@ -61,20 +61,20 @@ const createSnapshotReporter = (
     // The console does not report a single timeout: it queries systemd again first.
     const isToleratedTimeout =
       failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && loginMs === undefined;
-    if (lastFailure === undefined && previous !== undefined) calm?.wake(node);
+    if (lastFailure === undefined && previous !== undefined) stability?.wake(node);
     lastFailure = failure;
-    if (link.state().state !== 'up' || isToleratedTimeout) return;
+    if (connection.state().state !== 'up' || isToleratedTimeout) return;
     hasReportedFailure = true;
-    observe({ kind: 'link', node, link: { state: 'failed', sinceMs: clock.now(), failure } });
+    observe({ kind: 'connection', node, connection: { state: 'failed', sinceMs: clock.now(), failure } });
   };
 
   const reportSnapshot = (snapshot: NodeUnits): void => {
     lastFailure = undefined;
-    if (previous === undefined) push({ kind: 'units', node, snapshot });
-    else observe({ kind: 'units', node, snapshot }, isUnchanged(snapshot, previous) && !isAwaited?.());
+    if (previous === undefined) observeUrgently({ kind: 'units', node, snapshot });
+    else observe({ kind: 'units', node, snapshot }, isUnchanged(snapshot, previous) && !isActionWaiting?.());
     onReported(nodeCollector, snapshot, previous);
     previous = snapshot;
-    if (hasReportedFailure) observe({ kind: 'link', node, link: link.state() });
+    if (hasReportedFailure) observe({ kind: 'connection', node, connection: connection.state() });
     hasReportedFailure = false;
   };
 
@@ -83,7 +83,7 @@ const createSnapshotReporter = (
 
 /** Creates all tasks, and the functions with which the console runs some of them early. Nothing runs by itself. */
 export const pollTasks = (options: PollTaskOptions) => {
-  const { config, nodes, loginMs, clock, isAwaited, cluster, pollNow } = options;
+  const { config, nodes, loginMs, clock, isActionWaiting, cluster, pollNow } = options;
   const { intervalMs } = config.poll;
   /** The nodes whose next snapshot is taken even if their systemd has sent no signal. */
   const nodesNeedingSnapshot = new Set<NodeName>();
@@ -93,11 +93,11 @@ export const pollTasks = (options: PollTaskOptions) => {
   /** Takes a snapshot of one node now, after the tasks `earlierTaskIds`. */
   const pollUnits = (node: NodeName, earlierTaskIds: readonly string[]): void => {
     nodesNeedingSnapshot.add(node);
-    options.calm?.wake(node);
+    options.stability?.wake(node);
     void pollNow([...earlierTaskIds, taskId(node, 'units')]);
   };
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
-  const pollNode = (node: NodeName): void => pollUnits(node, checks.restedOn(node));
+  const pollNode = (node: NodeName): void => pollUnits(node, checks.runnableChecksOn(node));
   /**
    * When an unreachable node answers, even by refusing a connection, its other checks and ssh are retried without
    * backoff. If all nodes were unreachable, the fault was in the network path to them, so all are polled.
@@ -128,7 +128,7 @@ export const pollTasks = (options: PollTaskOptions) => {
     afterSnapshot(nodeCollector, snapshot, previous);
     if (snapshot.units === previous?.units) return;
     const hasNewInstance =
-      nodeCollector.units.some(isPattern) && snapshot.units.some(({ unit }) => !unitIn(previous, unit));
+      nodeCollector.units.some(isUnitGlob) && snapshot.units.some(({ unit }) => !unitIn(previous, unit));
     const hasNewAlias = snapshot.units.some(
       ({ unit, id }) => id !== undefined && id !== unitIn(previous, unit)?.id,
     );
@@ -136,13 +136,14 @@ export const pollTasks = (options: PollTaskOptions) => {
     if (hasNewAlias || (hasNewInstance && previous !== undefined)) options.onNewUnits?.(node);
     // Until systemd has been asked, the checks of a starting unit back off like those of a dead one.
     if (previous === undefined) {
-      checks.checkFailing(node);
+      checks.recheckFailing(node);
       return;
     }
     if (isNewBoot(snapshot, previous)) collectors.fire(node, 'boot');
     const previousStates = new Set(previous.units.map(runState));
     const changedUnits = snapshot.units.filter((facts) => !previousStates.has(runState(facts)));
-    if (changedUnits.length > 0) checks.checkMoved(node, new Set(changedUnits.map(({ unit }) => unit)));
+    if (changedUnits.length > 0)
+      checks.recheckChangedUnits(node, new Set(changedUnits.map(({ unit }) => unit)));
     if (outdatedUnitsKey(snapshot) !== outdatedUnitsKey(previous)) collectors.fire(node, 'reload');
   };
 
@@ -157,16 +158,18 @@ export const pollTasks = (options: PollTaskOptions) => {
     return {
       id: taskId(node, 'units'),
       intervalMs,
-      paceMs: () => {
+      nextIntervalMs: () => {
         // systemd signals the changes of units, and a check detects an unreachable node, so snapshots add little then.
-        const isCoveredOtherwise = hasCheck && options.calm?.isCalm(node) && nodeCollector.signalFeed?.();
+        const isCoveredOtherwise =
+          hasCheck && options.stability?.isStable(node) && nodeCollector.signalFeed?.();
         const maySlowDown = isCoveredOtherwise && !(hasUncheckedService && cluster().options.lag);
-        return maySlowDown ? Math.max(intervalMs, CALM_INTERVAL_MS) : intervalMs;
+        return maySlowDown ? Math.max(intervalMs, STABLE_INTERVAL_MS) : intervalMs;
       },
       run: async (signal) => {
         const wasRequested = nodesNeedingSnapshot.delete(node);
         // Confirming that the last snapshot is still valid is cheaper than taking a new one.
-        const reusedResult = wasRequested || isAwaited?.() ? undefined : await nodeCollector.confirm(signal);
+        const reusedResult =
+          wasRequested || isActionWaiting?.() ? undefined : await nodeCollector.confirm(signal);
         const result =
           reusedResult ??
           (await nodeCollector
@@ -179,7 +182,7 @@ export const pollTasks = (options: PollTaskOptions) => {
         }
         reporter.reportSnapshot(result.snapshot);
         // The memory of unhealthy units goes into the next snapshot, so that this one is not delayed.
-        await nodeCollector.askMemory(signal);
+        await nodeCollector.readMemoryUsage(signal);
         return true;
       },
     };

@@ -3,52 +3,52 @@
  * configuration gets a new session, while the store, its facts and the ssh connections are kept.
  */
 
-import { personOf } from '../act/audit/model.ts';
+import { personOf } from '../act/audit/records.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
 import { planRequest } from '../act/rollout/fix.ts';
 import { createRollouts } from '../act/rollout/run.ts';
-import { createOthers } from '../act/run/others.ts';
+import { watchOtherConsoles } from '../act/run/other-consoles.ts';
 import type { Policy } from '../act/run/policy.ts';
 import { createRunner } from '../act/run/run.ts';
 import type { RunnerOptions } from '../act/run/runner-options.ts';
 import { createShells } from '../act/run/shell.ts';
 import type { SudoPassword } from '../act/run/sudo-password.ts';
-import { probeOptionsOf } from '../config/judge-options.ts';
+import { probeOptionsOf } from '../config/evaluation-options.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
 import type { Action, Plan } from '../model/action.ts';
-import { isAdHoc } from '../model/actions/own-command.ts';
-import { endedWell } from '../model/actions/verbs.ts';
+import { isAdHoc } from '../model/actions/custom-command.ts';
+import { isGoodOutcome } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
-import type { LinkState } from '../model/observation.ts';
+import type { SshState } from '../model/observation.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
-import { stableMs } from '../model/topology/check-schedule.ts';
+import { stabilityPeriodMs } from '../model/topology/check-schedule.ts';
 import type { KnownRoutes } from '../observe/checks/routes.ts';
+import { createNodeFeeds, type NodeFeeds } from '../observe/collect/node-feeds.ts';
+import type { SeenLines } from '../observe/journal/journal-intake.ts';
 import type { Network } from '../observe/network.ts';
-import { createCalm } from '../observe/poll/calm.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { type CollectorMemories, nodeCollectors } from '../observe/poll/node-collector.ts';
+import { createNodeStability } from '../observe/poll/node-stability.ts';
+import { withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
 import { createPoller, tickMsFor } from '../observe/poll/poller.ts';
-import { withQuietPorts } from '../observe/poll/quiet-ports.ts';
-import type { Links } from '../observe/ssh/control.ts';
+import { inspectUnits } from '../observe/processes/inspect.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
-import { inspectUnits } from '../observe/systemd/inspect.ts';
-import type { SeenLines } from '../observe/systemd/journal-intake.ts';
-import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { EffectOf } from '../state/effects.ts';
-import { nodesToWake } from '../state/poll-rate.ts';
+import { nodesAtFullRate } from '../state/poll-rate.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
-import { writeMaintenance } from './maintenance.ts';
-import { ownActionsIn } from './own-actions.ts';
-import { asksRights, pollTasks } from './polling.ts';
-import { createRecent } from './recent.ts';
-import { reconsider } from './reconsider.ts';
+import { consoleActionsReader } from './console-actions.ts';
+import { pollTasks, shouldCheckRights } from './polling.ts';
+import { createRecentActions } from './recent-actions.ts';
+import { replanWhileConfirming } from './replan.ts';
+import { writeMaintenance } from './write-maintenance.ts';
 
 /** A slow node delays the confirmation by at most this time, ms. The node is asked again before anything is sent. */
 const PLAN_WAIT_MS = 3000;
@@ -61,17 +61,17 @@ const AUDIT_POLL_MS = 1000;
 export type SessionOptions = {
   readonly config: Config;
   /** Read again before each action, because it may change during the session. */
-  readonly gate: Policy;
+  readonly policy: Policy;
   readonly store: AppStore;
   readonly inbox: Inbox;
   /** Undefined when ssh is off in the configuration. */
-  readonly links: Links | undefined;
+  readonly connections: SshPool | undefined;
   readonly network: Network;
   /** Like the connections, these outlive a session. */
   readonly knownRoutes: KnownRoutes;
   readonly collectorMemories: CollectorMemories;
   /** The journal lines that earlier sessions have already added to the facts. */
-  readonly seen: (node: NodeName) => SeenLines;
+  readonly seenLinesOn: (node: NodeName) => SeenLines;
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
@@ -84,77 +84,83 @@ export type ClusterSession = ReturnType<typeof createSession>;
 /** Creates everything, but starts nothing yet. */
 export const createSession = ({
   config,
-  gate,
+  policy,
   store,
   inbox,
-  links,
+  connections,
   network,
   knownRoutes,
   collectorMemories,
-  seen,
+  seenLinesOn,
   clock,
   random,
   password,
 }: SessionOptions) => {
   const { topology, inventory, poll, ssh } = config;
   const { observe } = inbox;
-  const link = (node: NodeName) => links?.link(node);
+  const connection = (node: NodeName) => connections?.connection(node);
   const cluster = () => store.getState().cluster;
   const facts = () => store.getState().facts;
   const subscribe = (listener: () => void) => store.subscribe(() => listener());
   // The parts below refer to each other, but only in callbacks that run after all of them exist.
-  const calm = createCalm(clock, inventory.nodes.length, (node) => tasks.pollSecondary(node));
-  const { isCalm } = calm;
+  const stability = createNodeStability(clock, inventory.nodes.length, (node) => tasks.pollSecondary(node));
+  const { isStable } = stability;
   const prober = network.createProber({
     ...probeOptionsOf(config),
     clock,
     random,
-    link,
+    connection,
     knownRoutes,
-    isCalm,
+    isStable,
   });
 
-  const nodes = nodeCollectors(config, link, {
+  const nodes = nodeCollectors(config, connection, {
     clock,
     cluster,
     memories: collectorMemories,
-    ownActions: ownActionsIn(config),
+    readConsoleActions: consoleActionsReader(config),
     signalFeed: (node) => feeds.signalFeed(node),
     takeLogs: (node) => feeds.takeLogs(node),
-    also: [
+    optInCollectors: [
       'backlog',
       'logSamples',
       'starts',
       'journal',
       'sudo-log',
       'unit-list',
-      ...(asksRights(config) ? ['rights'] : []),
+      ...(shouldCheckRights(config) ? ['rights'] : []),
     ],
   });
   const tasks = pollTasks({
     config,
     nodes,
-    probe: withQuietPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock, isCalm }),
-    calm,
+    probe: withPassivePortChecks({
+      probe: prober.probe,
+      connection,
+      intervalMs: poll.intervalMs,
+      clock,
+      isStable,
+    }),
+    stability,
     clock,
     observe,
-    push: inbox.push,
-    isAwaited: () => (runner?.running().length ?? 0) > 0,
+    observeUrgently: inbox.push,
+    isActionWaiting: () => (runner?.running().length ?? 0) > 0,
     cluster,
     pollNow: (ids) => poller.pollNow(ids),
-    onResponse: (node) => links?.noteResponse(node),
+    onResponse: (node) => connections?.noteResponse(node),
     onNewUnits: (node) => feeds.onNewUnits(node),
   });
   const feeds: NodeFeeds = createNodeFeeds({
     nodes,
     follow: ssh.follow,
     sudo: ssh.sudo,
-    seen,
+    seenLines: seenLinesOn,
     clock,
     observe,
     push: inbox.push,
-    known: (node, unit) => inbox.waiting(node, unit) ?? unitOn(store.getState(), node, unit),
-    onMoved: tasks.checkMoved,
+    latestFacts: (node, unit) => inbox.pendingFacts(node, unit) ?? unitOn(store.getState(), node, unit),
+    onUnitsChanged: tasks.recheckChangedUnits,
     takeSnapshot: tasks.takeSnapshot,
     onSubscribed: tasks.catchUp,
     onReloaded: (node) => tasks.fire(node, 'reload'),
@@ -171,7 +177,7 @@ export const createSession = ({
   /** Refreshes the facts on which the plans rely: before the confirmation (`plan`), or before the command (`send`). */
   const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
     // No fact about a unit changes the plan of an ad hoc command, and a slow node must not delay it.
-    if (plans.some(({ own }) => isAdHoc(own))) return;
+    if (plans.some(({ customCommand }) => isAdHoc(customCommand))) return;
     const plansByNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
     const peers = nodesToCompare(
@@ -196,49 +202,49 @@ export const createSession = ({
   const audit = openAudit(config.audit.file, undefined, {
     syslog: config.audit.syslog,
     clock,
-    onTrouble: onProblem,
+    onProblem,
     inventory,
   });
   const shells = createShells(
-    withLivePolicy(gate, { routeTo: links?.shell, audit, cluster: inventory.cluster, clock }),
+    withLivePolicy(policy, { routeTo: connections?.shell, audit, cluster: inventory.cluster, clock }),
   );
   const self = thisProcess();
   /** Tracks the actions that other consoles run on this cluster. */
   const otherConsoles =
-    links &&
-    createOthers({
+    connections &&
+    watchOtherConsoles({
       topology,
       inventory,
       clock,
       self,
-      link: links.link,
+      connection: connections.connection,
       user: personOf(currentOperator(process.env)),
       auditFile: config.audit.file,
     });
   const runner =
-    links &&
+    connections &&
     createRunner(
-      withLivePolicy<Omit<RunnerOptions, keyof Policy>>(gate, {
+      withLivePolicy<Omit<RunnerOptions, keyof Policy>>(policy, {
         topology,
         inventory,
-        links,
+        connections,
         audit,
-        others: otherConsoles,
-        askObstacles: (plan) => collectFor('send', [plan]),
+        otherConsoles,
+        readObstacles: (plan) => collectFor('send', [plan]),
         inspect: (connection, units, options) =>
           inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
-        password: ssh.sudo && ssh.sudoAsks ? password : undefined,
+        password: ssh.sudo && ssh.sudoNeedsPassword ? password : undefined,
         clock,
         cluster,
         subscribe,
         // As long as it takes to detect that a service is unhealthy.
-        stableMs: (services) => stableMs(topology, poll, services),
+        stableMs: (services) => stabilityPeriodMs(topology, poll, services),
         pollNow: tasks.pollNode,
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
           if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
           // Otherwise a step that has failed would be recommended until the next read of the file.
-          if (action.outcome !== undefined && !endedWell(action.outcome)) void observeAudit();
+          if (action.outcome !== undefined && !isGoodOutcome(action.outcome)) void observeAudit();
         },
       }),
     );
@@ -261,15 +267,15 @@ export const createSession = ({
       ...request,
       cluster: planningState(store.getState(), request).cluster,
       sudo: ssh.sudo,
-      sudoAsks: ssh.sudoAsks,
+      sudoNeedsPassword: ssh.sudoNeedsPassword,
       ssh,
       running: [...(runner?.running() ?? []), ...(otherConsoles?.open() ?? [])],
       rollouts: rollouts?.running(),
     });
-  const stopReplanning = reconsider(store, plan, clock);
+  const stopReplanning = replanWhileConfirming(store, plan, clock);
 
   let unresolvedWatch: UnresolvedWatch | undefined;
-  const recentActions = createRecent({
+  const recentActions = createRecentActions({
     clock,
     self,
     entries: () => unresolvedWatch?.entries() ?? [],
@@ -284,11 +290,11 @@ export const createSession = ({
       store.dispatch({ kind: 'recent', plan: rolloutPlan, recent: lines }),
     );
     store.dispatch({ kind: 'planned', plan: rolloutPlan, recent: auditLines });
-    store.dispatch({ kind: 'plan-asked', awaitsNodes: true });
+    store.dispatch({ kind: 'plan-verifying', awaitsNodes: true });
     const thisWait = waitAtMost(refreshPlanFacts(steps), PLAN_WAIT_MS, undefined, clock);
     latestWait = thisWait;
     await thisWait;
-    if (latestWait === thisWait) store.dispatch({ kind: 'plan-asked', awaitsNodes: false });
+    if (latestWait === thisWait) store.dispatch({ kind: 'plan-verifying', awaitsNodes: false });
   };
 
   let stopWatchingAudit: (() => void) | undefined;
@@ -304,21 +310,21 @@ export const createSession = ({
     rollouts,
     shells,
     /** Must be called for each new state of a node's connection. */
-    onLink: (node: NodeName, link: LinkState): void => {
-      feeds.onLink(node, link);
+    onConnectionState: (node: NodeName, connection: SshState): void => {
+      feeds.onConnectionState(node, connection);
       // systemd could not be polled until now, and these tasks have backed off.
-      if (link.state !== 'up') return;
+      if (connection.state !== 'up') return;
       tasks.catchUp(node);
       tasks.fire(node, 'login');
       // The checks that go through ssh have backed off, too.
-      tasks.checkFailing(node);
+      tasks.recheckFailing(node);
     },
     /** Plans the action, and opens its confirmation. */
     showPlan,
     /** Writes a maintenance, or its end, to the audit, and reads it back as a fact. A failure becomes a notice. */
     recordMaintenance: async (request: EffectOf<'maintenance'>['request']): Promise<void> => {
       const text = await writeMaintenance(request, {
-        gate,
+        policy,
         audit,
         cluster: inventory.cluster,
         nowMs: clock.now(),
@@ -332,7 +338,7 @@ export const createSession = ({
     },
     start: () => {
       unsubscribeTriggers = store.subscribe((state, before) => {
-        for (const node of nodesToWake(state, before)) calm.wake(node);
+        for (const node of nodesAtFullRate(state, before)) stability.wake(node);
         if (state.cluster !== before.cluster) tasks.fireOnFaults();
       });
       poller.start();
@@ -346,11 +352,11 @@ export const createSession = ({
       onChange();
     },
     /** Refreshes the inputs of these plans: the actions of other consoles, start conditions, and dependencies. */
-    askAbout: (plans: readonly Plan[]): Promise<unknown> =>
+    refreshPlanInputs: (plans: readonly Plan[]): Promise<unknown> =>
       Promise.all([otherConsoles?.refresh(), refreshPlanFacts(plans)]),
     collect: tasks.collect,
     signalFeed: feeds.signalFeed,
-    behindMs: poller.behindMs,
+    behindMs: poller.lagMs,
     /** Polls every check and every systemd now, regardless of their intervals. */
     pollAll: () => {
       for (const { name } of inventory.nodes) tasks.pollNode(name);

@@ -2,12 +2,12 @@
 
 import type { CancelTimer, Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isLinkUp } from '../model/lookup.ts';
+import { isSshUp } from '../model/lookup.ts';
 import type { UnitList, UnitLog } from '../model/unit-list.ts';
-import { createLogSessions } from '../observe/systemd/log-sessions.ts';
+import { createLogSessions } from '../observe/journal/log-sessions.ts';
 import { selectedUnit } from '../state/rows.ts';
 import { type AppState, topFrame } from '../state/state.ts';
-import type { UnitRow } from '../state/units.ts';
+import type { UnitRow } from '../state/unit-rows.ts';
 import type { App } from './app.ts';
 
 const MIN_INTERVAL_MS = 5000;
@@ -23,7 +23,7 @@ const PREVIEW_LINES = 60;
 const isUnitsViewOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
 
 /** `close` stops querying the nodes. */
-export const serveUnitLists = (app: App, clock: Clock) => {
+export const pollUnitLists = (app: App, clock: Clock) => {
   const { store } = app;
   const listByNode = new Map<NodeName, UnitList>();
   const nodesBeingRead = new Set<NodeName>();
@@ -31,13 +31,13 @@ export const serveUnitLists = (app: App, clock: Clock) => {
   let previewTarget: { node: NodeName; unit: string; cancel?: CancelTimer } = { node: '', unit: '' };
 
   const publish = (): void => {
-    const { unitLists, unitLog, held } = store.getState();
+    const { unitLists, unitLog, pausedData } = store.getState();
     const hasChanged =
       listByNode.size !== unitLists.size ||
       [...listByNode].some(([node, list]) => unitLists.get(node) !== list);
-    const updatesLists = !held && hasChanged;
+    const updatesLists = !pausedData && hasChanged;
     // A paused (`held`) screen keeps its lines until the cursor moves, which clears `log`.
-    const isLogFrozen = held && log && unitLog?.lines.length;
+    const isLogFrozen = pausedData && log && unitLog?.lines.length;
     const updatesLog = log !== unitLog && !isLogFrozen;
     if (updatesLists || updatesLog)
       store.dispatch({
@@ -47,12 +47,12 @@ export const serveUnitLists = (app: App, clock: Clock) => {
   };
 
   const journal = createLogSessions({
-    link: (node) => app.links?.link(node),
+    connection: (node) => app.connections?.connection(node),
     // Each move of the cursor would be a line in the sudo log, and each refusal perhaps a mail.
     sudo: () => false,
     clock,
     use: 'preview',
-    ask: (_, { units }) => ({ units, follow: true, lines: PREVIEW_LINES }),
+    buildQuery: (_, { units }) => ({ units, follow: true, lines: PREVIEW_LINES }),
     deliver: ({ batches: [batch], sources }) => {
       const lines = [...(log?.lines ?? []), ...(batch?.entries ?? []).map(({ line }) => line)];
       log = { lines: lines.slice(-PREVIEW_LINES), source: [...sources.values()][0] ?? log?.source };
@@ -86,9 +86,9 @@ export const serveUnitLists = (app: App, clock: Clock) => {
   const readDueLists = (state: AppState): void => {
     const { nodes } = state.inventory;
     for (const { name } of nodes) {
-      const { atMs = -Infinity, tookMs = 0, lack } = listByNode.get(name) ?? {};
+      const { atMs = -Infinity, tookMs = 0, failure } = listByNode.get(name) ?? {};
       const dueMs = atMs + Math.max(MIN_INTERVAL_MS, INTERVAL_FACTOR * tookMs);
-      const canQuery = isLinkUp(state, name) && !nodesBeingRead.has(name) && lack !== 'refused';
+      const canQuery = isSshUp(state, name) && !nodesBeingRead.has(name) && failure !== 'refused';
       if (canQuery && clock.monotonic() >= dueMs)
         void readList(name, Math.min(MAX_UNITS_OF_NODE, Math.ceil(MAX_UNITS / nodes.length)));
     }

@@ -4,14 +4,14 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type MoreUnit, withUnit } from '../config/more-units.ts';
+import { type ExtraWatchedUnit, withWatchedUnit } from '../config/extra-units.ts';
 import type { Clock } from '../lib/clock.ts';
 import { unitOn } from '../model/lookup.ts';
 import type { Observation } from '../model/observation.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
-import { ownRunningRollouts } from '../state/actions.ts';
+import { localRunningRollouts } from '../state/actions.ts';
 import type { EffectHandlers, EffectOf } from '../state/effects.ts';
 import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { outcomeOf } from '../state/outcome.ts';
@@ -41,11 +41,11 @@ const readForPlan = async (
   const dueCollectors = collectors.filter(
     ({ dueAt, isNeededBy = () => true }) => dueAt?.includes('plan') && plans.some(isNeededBy),
   );
-  const results = await Promise.all(dueCollectors.map(({ ask }) => ask(signal, { plans })));
+  const results = await Promise.all(dueCollectors.map(({ collect }) => collect(signal, { plans })));
   return results.flatMap((result) => (result === undefined || result.kind === 'view' ? [] : result));
 };
 
-const hasUnitFacts = (state: AppState, { unit, nodes }: MoreUnit): boolean =>
+const hasUnitFacts = (state: AppState, { unit, nodes }: ExtraWatchedUnit): boolean =>
   nodes.every((node) => unitOn(state, node, unit) !== undefined);
 
 /** Whether the cursor is still on the row of the key press, and no input or dialog has opened since. */
@@ -68,18 +68,20 @@ const requestOf = (state: AppState, command: string): PlanRequest | string => {
   return effect?.kind === 'plan' ? effect.request : 'this command does not apply to the selected unit';
 };
 
-const noDataText = ({ unit }: MoreUnit): string => `Nothing was run, because ${unit} could not be read.`;
-const busyText = ({ unit }: MoreUnit): string =>
+const noDataText = ({ unit }: ExtraWatchedUnit): string =>
+  `Nothing was run, because ${unit} could not be read.`;
+const busyText = ({ unit }: ExtraWatchedUnit): string =>
   `Nothing was run: ${unit} is not watched, and another action still runs.`;
 
 /** Reads the preview into the store. Resolves with the request, with a refusal, or with undefined if it is outdated. */
 const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-unit'>, signal: AbortSignal) => {
   const { store } = app;
   const { unit, nodes, command } = effect;
-  const config = withUnit(app.config(), effect);
-  const connectionTo = (node: string) => (nodes.includes(node) ? app.links?.link(node) : undefined);
+  const config = withWatchedUnit(app.config(), effect);
+  const connectionTo = (node: string) =>
+    nodes.includes(node) ? app.connections?.connection(node) : undefined;
   const cluster = () => previewState(store.getState()).cluster;
-  const collectors = nodeCollectors(config, connectionTo, { clock, also: [], cluster });
+  const collectors = nodeCollectors(config, connectionTo, { clock, optInCollectors: [], cluster });
   let unitPreview: UnitPreview = {
     unit,
     nodes,
@@ -108,7 +110,7 @@ const readPreview = async (app: App, clock: Clock, effect: EffectOf<'preview-uni
 const untilUnitFacts = async (
   { store }: App,
   clock: Clock,
-  unit: MoreUnit,
+  unit: ExtraWatchedUnit,
   signal: AbortSignal,
 ): Promise<boolean> => {
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -121,13 +123,13 @@ const untilUnitFacts = async (
 };
 
 /** `close` ends all waits, so that nothing is planned or sent afterwards. */
-export const serveUnwatchedUnits = (app: App, clock: Clock) => {
+export const unwatchedUnitEffects = (app: App, clock: Clock) => {
   const closeController = new AbortController();
   const refuse = (reason: string): void => app.store.dispatch({ kind: 'refused', reason });
   const handlers: EffectHandlers<'preview-unit' | 'watch-and-run'> = {
     'preview-unit': async (effect) => {
       // Watching a unit changes the configuration, which would have to wait for the running action.
-      if (ownRunningRollouts(app.store.getState()).length > 0) return refuse(busyText(effect));
+      if (localRunningRollouts(app.store.getState()).length > 0) return refuse(busyText(effect));
       const readController = new AbortController();
       const read = readPreview(app, clock, effect, readController.signal).catch(() => noDataText(effect));
       const result = await waitAtMost(read, WAIT_MS, closeController.signal, clock);
@@ -142,9 +144,9 @@ export const serveUnwatchedUnits = (app: App, clock: Clock) => {
       if (!(await untilUnitFacts(app, clock, effect, closeController.signal)))
         return refuse(noDataText(effect));
       // The runner plans again on the live facts, which must know as much as the preview did.
-      await app.askAbout(plan.steps.map((step) => step.plan));
+      await app.refreshPlanInputs(plan.steps.map((step) => step.plan));
       if (!closeController.signal.aborted)
-        await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.typed });
+        await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.confirmationText });
     },
   };
   return { handlers, close: () => closeController.abort() };

@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isLinkUp } from '../model/lookup.ts';
+import { isSshUp } from '../model/lookup.ts';
 import type { NodeUnits } from '../model/observation.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
-import { SMALL_CLUSTER } from '../model/topology/check-schedule.ts';
-import { hasProcesses } from '../model/unit.ts';
+import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
+import { hasProcesses } from '../model/unit-state.ts';
+import { shellOn } from '../observe/collect/shell.ts';
+import { readVersions } from '../observe/software/versions.ts';
 import { lowPriority } from '../observe/ssh/low-priority.ts';
-import { shellOn } from '../observe/systemd/shell.ts';
-import { readVersions } from '../observe/systemd/versions.ts';
 import type { AppState } from '../state/state.ts';
 import { topFrame } from '../state/state.ts';
 import { nodesOfOpenPage } from '../state/subjects.ts';
@@ -43,7 +43,7 @@ const intervalMs = (state: AppState, snapshot: NodeUnits, lastReading: Reading):
 };
 
 /** Returns the function that stops the reading. */
-export const serveVersions = (app: App, clock: Clock): (() => void) => {
+export const pollVersions = (app: App, clock: Clock): (() => void) => {
   const { store } = app;
   const readings = new Map<NodeName, Reading>();
   const closeController = new AbortController();
@@ -53,12 +53,12 @@ export const serveVersions = (app: App, clock: Clock): (() => void) => {
   const readIfDue = async (node: NodeName): Promise<void> => {
     const state = store.getState();
     const snapshot = state.facts.units.get(node);
-    const connection = isLinkUp(state, node) && app.links?.link(node);
+    const connection = isSshUp(state, node) && app.connections?.connection(node);
     const lastReading = readings.get(node);
     if (!connection || !snapshot || closeController.signal.aborted) return;
     if (lastReading && clock.monotonic() - lastReading.atMs < intervalMs(state, snapshot, lastReading))
       return;
-    const isSpaced = state.inventory.nodes.length > SMALL_CLUSTER && !areVersionsDisplayed(state);
+    const isSpaced = state.inventory.nodes.length > SMALL_CLUSTER_NODES && !areVersionsDisplayed(state);
     if (isSpaced && clock.monotonic() - lastStartMs < SPACING_MS) return;
     lastStartMs = clock.monotonic();
     readings.set(node, { atMs: clock.monotonic(), units: unitsFingerprint(snapshot) });

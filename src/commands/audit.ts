@@ -1,15 +1,16 @@
 /** `plasmatop audit`: prints the actions that were run from here, who ran them, and how they ended. */
 
 import { resolve } from 'node:path';
-import type { AuditEntry } from '../act/audit/model.ts';
-import { type AuditRead, isWanted } from '../act/audit/read.ts';
-import { readWholeAudit } from '../act/audit-file/read.ts';
+import { matchesAuditFilter, type ParsedAudit } from '../act/audit/read.ts';
+import type { AuditEntry } from '../act/audit/records.ts';
+import { readFullAudit } from '../act/audit-file/read.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
 import { ACTION_OUTCOMES, ALL_VERBS } from '../model/actions/verbs.ts';
-import { pick } from '../model/pick.ts';
+import { pick } from '../model/collections.ts';
 import { alignColumns } from '../model/text/columns.ts';
-import { formatDateTime, formatTook, plural } from '../model/text/durations.ts';
+import { formatDateTime, formatTook } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import {
@@ -17,7 +18,7 @@ import {
   file,
   jsonLines,
   nodes,
-  TIMES,
+  TIME_FORMATS_HELP,
   target,
   text,
   time,
@@ -31,7 +32,7 @@ const userLabel = ({ user }: AuditEntry): string =>
 const outcomeText = ({ end, reason }: AuditEntry): string => {
   const reasonSuffix = reason === undefined ? '' : ` (reason: ${reason})`;
   if (end === undefined) return `no result recorded${reasonSuffix}`;
-  const result = end.words === '' ? end.outcome : end.words;
+  const result = end.message === '' ? end.outcome : end.message;
   const prefix = end.outcome === 'succeeded' || result === end.outcome ? '' : `${end.outcome}: `;
   return `${prefix}${result}${reasonSuffix}`;
 };
@@ -45,7 +46,7 @@ export const auditLines = (
     entries.map((entry) => [
       formatDateTime(entry.atMs, offsetMinutes(entry.atMs)),
       userLabel(entry),
-      `${(entry.targets ? undefined : entry.own) ?? entry.verb} ${entry.target}`,
+      `${(entry.targets ? undefined : entry.customCommand) ?? entry.verb} ${entry.target}`,
       entry.end?.durationMs === undefined ? '-' : `${formatTook(entry.end.durationMs)} in total`,
       sanitiseLine(outcomeText(entry), Number.POSITIVE_INFINITY),
     ]),
@@ -72,13 +73,13 @@ export const auditJson = (entry: AuditEntry): string => {
       'rollout',
     ),
     user: pick(entry.user, 'name', 'sudoUser', 'sshConnection'),
-    ...pick(entry, 'commands', 'commandLines', 'takesAlong', 'starts', 'expectedMs'),
+    ...pick(entry, 'commands', 'commandLines', 'propagatesTo', 'starts', 'expectedMs'),
     host: writer?.host,
     pid: writer?.pid,
     before: Object.fromEntries(entry.before),
     outcome: end?.outcome ?? null,
     ...(end && {
-      ...pick(end, 'words', 'exitCode', 'durationMs'),
+      ...pick(end, 'message', 'exitCode', 'durationMs'),
       endedAt: new Date(end.atMs).toISOString(),
       runs: Object.fromEntries(end.runs),
     }),
@@ -86,15 +87,15 @@ export const auditJson = (entry: AuditEntry): string => {
 };
 
 /** Reads the whole audit log. A missing file counts as empty; any other error throws a `Refusal`. */
-export const readEntries = async (path: string, { stderr }: CommandContext): Promise<AuditRead> => {
+export const readEntries = async (path: string, { stderr }: CommandContext): Promise<ParsedAudit> => {
   try {
-    return await readWholeAudit(path);
+    return await readFullAudit(path);
   } catch (error) {
     if (codeOf(error) !== 'ENOENT') {
       throw refusal(error instanceof Error ? error.message : String(error), '', exitCode.noInput);
     }
     stderr.write(`plasmatop: no actions yet: ${path} does not exist\n`);
-    return { entries: [], bad: 0 };
+    return { entries: [], invalidLineCount: 0 };
   }
 };
 
@@ -123,7 +124,7 @@ export const command = defineCommand({
     ...nodes,
     ...jsonLines,
   },
-  sections: [TIMES],
+  sections: [TIME_FORMATS_HELP],
   examples: [
     ['plasmatop audit --since 1d --node node02', 'one node, the last 24 hours'],
     ['plasmatop audit --target chainfire --outcome failed', 'failed actions on one service'],
@@ -138,12 +139,14 @@ export const command = defineCommand({
     const { stdout, clock, cwd, flags } = context;
     // A named file needs no configuration.
     const path = flags.file ?? readConfig(context).audit.file;
-    const { entries, bad } = await readEntries(resolve(cwd, path), context);
+    const { entries, invalidLineCount } = await readEntries(resolve(cwd, path), context);
     const filter = { ...flags, sinceMs: flags.since?.(clock.now()) };
-    const selectedEntries = entries.filter((entry) => isWanted(entry, filter)).slice(-(flags.lines ?? 0));
+    const selectedEntries = entries
+      .filter((entry) => matchesAuditFilter(entry, filter))
+      .slice(-(flags.lines ?? 0));
     const lines = flags.json ? selectedEntries.map(auditJson) : auditLines(selectedEntries, utcOffsetMinutes);
     for (const line of lines) stdout.write(`${line}\n`);
-    warnSkipped(bad, context);
+    warnSkipped(invalidLineCount, context);
     return exitCode.ok;
   },
 });

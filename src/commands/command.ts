@@ -2,11 +2,11 @@
 
 import type { Environment } from '../config/paths.ts';
 import type { Clock } from '../lib/clock.ts';
-import { formatProblems, type Problem } from '../model/problem.ts';
+import { formatProblems, type Problem } from '../model/config-problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { Network } from '../observe/network.ts';
-import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from './command-line/flags.ts';
+import type { Flags, FlagValues, globalFlags, Row, SharedFlags, ValueType } from './command-line/flags.ts';
 
 /** `CommandFlags`: the flags of the command. `Argument`: the type of its arguments. */
 export type CommandContext<
@@ -14,7 +14,7 @@ export type CommandContext<
   Argument = string,
 > = Environment & {
   readonly flags: FlagValues<Omit<SharedFlags, keyof CommandFlags>> & FlagValues<CommandFlags>;
-  readonly words: readonly Argument[];
+  readonly args: readonly Argument[];
   /** Copied from the command's definition. */
   readonly takesFleet?: true;
   readonly stdin: NodeJS.ReadStream;
@@ -27,9 +27,9 @@ export type CommandContext<
   /** Aborted by the first SIGINT, SIGTERM or SIGHUP. */
   readonly stopped: AbortSignal;
   /** Passes uncaught errors to `handler`. Undefined restores the default, which prints the error and exits. */
-  readonly takeCrashes: (handler: ((error: unknown) => void) | undefined) => void;
+  readonly setCrashHandler: (handler: ((error: unknown) => void) | undefined) => void;
   /** Passes the signals of Ctrl-C and Ctrl-\\ to `handler`. Undefined restores the default, which ends the command. */
-  readonly takeInterrupts: (handler: (() => void) | undefined) => void;
+  readonly setInterruptHandler: (handler: (() => void) | undefined) => void;
 };
 
 /** The flags with which another command reaches the same cluster, quoted for a shell. Empty if it needs none. */
@@ -77,7 +77,7 @@ export type HelpSection = {
 /** The definition of a command, from which the parser, help, man page, docs/commands.md and completion are derived. */
 type CommandSpec<CommandFlags extends Flags, Argument> = {
   /** The command's arguments; absent if it takes none. `usage`: `TARGET…`, `[FILE]`. */
-  readonly words?: {
+  readonly args?: {
     readonly usage: string;
     /** The type of the first argument, if that is a subcommand. */
     readonly first?: ValueType<Argument>;
@@ -86,14 +86,14 @@ type CommandSpec<CommandFlags extends Flags, Argument> = {
   };
   readonly flags: CommandFlags;
   /** The global flags that this command does not accept. */
-  readonly without?: readonly (keyof typeof everywhere)[];
+  readonly without?: readonly (keyof typeof globalFlags)[];
   readonly sections?: readonly HelpSection[];
   /** Shell command lines, and what each is for. A test parses each, and runs it against the demo. */
   readonly examples: readonly Row[];
   /** The meanings of the command's own exit codes. The help adds those of wrong usage and a wrong configuration. */
   readonly exits?: readonly Row[];
   /** Scripts rely on the exit code, so a closed pipe must end the command with 141 instead of 0. */
-  readonly answersByExitCode?: true;
+  readonly reportsByExitCode?: true;
   /** The command accepts a configuration whose nodes only Prometheus knows. */
   readonly takesFleet?: true;
   /** Resolves with the exit code, or rejects with a `Refusal`. */

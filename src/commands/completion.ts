@@ -1,7 +1,7 @@
 /** `plasmatop completion SHELL`: prints a script that calls `plasmatop __complete` whenever tab is pressed. */
 
 import { defineCommand, exitCode, refusal } from './command.ts';
-import { choice, OF_A_CLUSTER } from './command-line/flags.ts';
+import { CLUSTER_ONLY_FLAGS, choice } from './command-line/flags.ts';
 
 const BASH = `# bash completion of plasmatop: source <(plasmatop completion bash)
 _plasmatop() {
@@ -35,9 +35,9 @@ export const completionScripts = { bash: BASH, zsh: ZSH, fish: FISH } as const;
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 export const command = defineCommand({
-  words: { usage: 'SHELL', type: choice('SHELL', 'a shell with completion', SHELLS) },
+  args: { usage: 'SHELL', type: choice('SHELL', 'a shell with completion', SHELLS) },
   flags: {},
-  without: OF_A_CLUSTER,
+  without: CLUSTER_ONLY_FLAGS,
   sections: [
     {
       title: 'Where to save it',
@@ -56,7 +56,7 @@ export const command = defineCommand({
     ['plasmatop completion zsh > _plasmatop', 'put the file in a directory of $fpath, before compinit'],
     ['plasmatop completion fish > plasmatop.fish', 'put the file in ~/.config/fish/completions'],
   ],
-  run: async ({ words: [shell], stdout }) => {
+  run: async ({ args: [shell], stdout }) => {
     if (shell === undefined)
       throw refusal('completion needs the name of a shell', `Choose one of: ${SHELLS.join(', ')}.`);
     stdout.write(completionScripts[shell]);

@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { builtinTopology } from '../config/topology/builtin.ts';
 import { MAX_NODES, scenarioNamed, scenarios } from '../demo/sim/scenarios.ts';
 import { defineCommand, exitCode, refusal } from './command.ts';
-import { choice, file, opening, speed, wholeNumber } from './command-line/flags.ts';
+import { choice, consoleFlags, file, speed, wholeNumber } from './command-line/flags.ts';
 import { untilAborted } from './live.ts';
 import { readConfig } from './load-config.ts';
 import { trustWritten } from './trust.ts';
@@ -43,7 +43,7 @@ export const command = defineCommand({
     nodes: { type: wholeNumber(1, MAX_NODES), help: `number of nodes, 1 to ${MAX_NODES} (default 3)` },
     scenario: { type: scenarioName, help: 'what happens in the cluster; see below' },
     speed: { type: speed, help: 'speed of time in the cluster (default 1)' },
-    ...opening,
+    ...consoleFlags,
     headless: { help: 'run the cluster without the console, until stopped' },
     'config-out': { type: file, help: 'also write the configuration to FILE' },
   },
@@ -89,7 +89,7 @@ export const command = defineCommand({
       const consoleContext = { ...context, flags: { ...flags, config: cluster.configFile } };
       const config = { ...readConfig(consoleContext), hint: cluster.world.scenario.hint };
       const { runConsole } = await import('./console/console.ts');
-      const { loadPast } = await import('../demo/past.ts');
+      const { loadDemoTrends } = await import('../demo/initial-trends.ts');
       // The recordings go into the demo's temporary directory, so that they are removed with it.
       const directory = join(dirname(cluster.configFile), 'recordings');
       return await runConsole(
@@ -97,7 +97,7 @@ export const command = defineCommand({
         'demo',
         consoleContext,
         ({ store }) => {
-          loadPast(store, cluster.world);
+          loadDemoTrends(store, cluster.world);
           return { stop: () => {} };
         },
       );

@@ -9,7 +9,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { SshFailureKind } from '../model/observation.ts';
 import { hasEnoughResults } from '../model/topology/check-schedule.ts';
-import { createLinks, type Links, linkNodes } from '../observe/ssh/control.ts';
+import { createSshPool, type SshPool, sshNodesOf } from '../observe/ssh/pool.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import type { CommandContext } from './command.ts';
@@ -19,32 +19,33 @@ export const connect = (
   { ssh, inventory }: Config,
   { clock, network }: Pick<CommandContext, 'clock' | 'network'>,
   only?: readonly NodeName[],
-  onState: Parameters<typeof createLinks>[0]['onState'] = () => {},
-): Links => {
-  const nodes = linkNodes(inventory).filter(({ name }) => only?.includes(name) ?? true);
-  return (network?.createLinks ?? createLinks)({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
+  onState: Parameters<typeof createSshPool>[0]['onState'] = () => {},
+): SshPool => {
+  const nodes = sshNodesOf(inventory).filter(({ name }) => only?.includes(name) ?? true);
+  return (network?.createSshPool ?? createSshPool)({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
 };
 
 /** The connections to all nodes; undefined when ssh is off in the configuration. */
-export const openLinks = (
+export const openConnections = (
   config: Config,
   context: Pick<CommandContext, 'clock' | 'network'>,
-): Links | undefined => (config.ssh.enabled ? connect(config, context) : undefined);
+): SshPool | undefined => (config.ssh.enabled ? connect(config, context) : undefined);
 
 /** Tests set this variable so that load from other tests on the same machine does not slow down the polling. */
-export const ignoresOwnLoad = (env: CommandContext['env']): boolean => env.PLASMATOP_TEST_NO_STRETCH === '1';
+export const ignoresConsoleLoad = (env: CommandContext['env']): boolean =>
+  env.PLASMATOP_TEST_NO_STRETCH === '1';
 
 /**
  * Creates an app, passes it to `work`, which must start it, and stops it afterwards. Its connections use ssh's batch
  * mode, because there may be no operator to answer prompts.
  */
 export const withApp = async <Result>(
-  options: Pick<AppOptions, 'config' | 'askPassword' | 'onObserved' | 'onMoment'>,
+  options: Pick<AppOptions, 'config' | 'promptPassword' | 'onObserved' | 'onMoment'>,
   { clock, random, network, env }: CommandContext,
   work: (app: App) => Promise<Result>,
 ): Promise<Result> => {
   const { createApp } = await import('../app/app.ts');
-  const runtime = { clock, random, network, ignoresOwnLoad: ignoresOwnLoad(env) };
+  const runtime = { clock, random, network, ignoresConsoleLoad: ignoresConsoleLoad(env) };
   const app = createApp({ ...options, ...runtime, source: 'live', runtimeDir: tmpdir() });
   try {
     return await work(app);
@@ -91,7 +92,7 @@ export const untilState = (
     };
     const onStopped = (): void => end('stopped');
     const unsubscribe = store.subscribe(check);
-    const cancelDeadline = clock.afterServed(timeoutMs, () => end('timeout'));
+    const cancelDeadline = clock.afterActiveMs(timeoutMs, () => end('timeout'));
     stopped.addEventListener('abort', onStopped, { once: true });
     if (stopped.aborted) onStopped();
     else check(store.getState());
@@ -110,7 +111,7 @@ export const isFirstPollComplete = (
   requiredNodes: readonly NodeName[] = [],
 ): boolean => {
   const hasResponded = (name: NodeName): boolean => {
-    const connection = facts.links.get(name);
+    const connection = facts.connections.get(name);
     const failure = sshFailureOf(connection);
     if (!requiredNodes.includes(name)) return facts.units.has(name) || failure !== undefined;
     return failure

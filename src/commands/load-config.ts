@@ -6,11 +6,11 @@ import type { LoadOptions } from '../config/load-inputs.ts';
 import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { pause } from '../lib/pause.ts';
+import { formatProblems } from '../model/config-problem.ts';
 import { sshFailureOf } from '../model/lookup.ts';
-import { formatProblems } from '../model/problem.ts';
-import type { Links } from '../observe/ssh/control.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
 import { type CommandContext, clusterFlagsOf, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
-import { openLinks } from './live.ts';
+import { openConnections } from './live.ts';
 
 /** The folder that sd_booted(3) looks for. */
 const BOOTED_BY_SYSTEMD = '/run/systemd/system';
@@ -65,8 +65,8 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
 const hasNoServices = (config: Config): boolean => config.topology.services.length === 0;
 
 /** Returns the error text for an empty discovery, with the first ssh failure if there is one. */
-const noServicesText = (links: Links | undefined): string => {
-  const failures = [...(links?.states() ?? [])].flatMap(([node, connection]) => {
+const noServicesText = (connections: SshPool | undefined): string => {
+  const failures = [...(connections?.states() ?? [])].flatMap(([node, connection]) => {
     const failure = sshFailureOf(connection);
     return failure === undefined ? [] : [`  ${node}  ${failure.detail}\n    ${failure.remedy}\n`];
   });
@@ -77,35 +77,39 @@ const noServicesText = (links: Links | undefined): string => {
  * Reads the configuration, and discovers the services if needed. If none is found, prints why and retries until
  * `giveUp` is aborted (by default, at once) or all logins fail permanently. The topology is then empty.
  */
-export const searchConfig = async (
+export const loadOrDiscoverConfig = async (
   context: CommandContext,
   giveUp = AbortSignal.abort(),
 ): Promise<Config> => {
   const fileConfig = readConfig(context);
   if (!fileConfig.needsDiscovery) return fileConfig;
-  const { RETRY_MS, search } = await import('./discover/find-services.ts');
-  const links = openLinks(fileConfig, context);
+  const { RETRY_MS, discoverQuickly } = await import('./discover/find-services.ts');
+  const connections = openConnections(fileConfig, context);
   try {
-    let config = readConfig(context, await search(fileConfig, links, context));
-    const firstErrorText = noServicesText(links);
+    let config = readConfig(context, await discoverQuickly(fileConfig, connections, context));
+    const firstErrorText = noServicesText(connections);
     if (hasNoServices(config)) context.stderr.write(firstErrorText);
     while (hasNoServices(config) && !giveUp.aborted) {
-      if (links?.hasGivenUp()) {
-        if (noServicesText(links) !== firstErrorText) context.stderr.write(noServicesText(links));
+      if (connections?.hasGivenUp()) {
+        if (noServicesText(connections) !== firstErrorText) context.stderr.write(noServicesText(connections));
         break;
       }
       await pause(RETRY_MS, giveUp);
-      if (!giveUp.aborted) config = readConfig(context, await search(fileConfig, links, context));
+      if (!giveUp.aborted)
+        config = readConfig(context, await discoverQuickly(fileConfig, connections, context));
     }
     return config;
   } finally {
-    await links?.close();
+    await connections?.close();
   }
 };
 
-/** Like `searchConfig`, but throws a `Refusal` if no service is known. */
-export const loadConfigFor = async (context: CommandContext, giveUp?: AbortSignal): Promise<Config> => {
-  const config = await searchConfig(context, giveUp);
+/** Like `loadOrDiscoverConfig`, but throws a `Refusal` if no service is known. */
+export const loadConfigWithServices = async (
+  context: CommandContext,
+  giveUp?: AbortSignal,
+): Promise<Config> => {
+  const config = await loadOrDiscoverConfig(context, giveUp);
   if (hasNoServices(config)) throw new Refusal('', exitCode.config);
   return config;
 };

@@ -2,40 +2,41 @@
 
 import type { Config } from '../config/types.ts';
 import { appendBatches, EMPTY_LOG } from '../logs/buffer.ts';
-import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../logs/model.ts';
-import { SEARCH_HOURS } from '../logs/model.ts';
+import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../logs/log-types.ts';
+import { SEARCH_HOURS } from '../logs/log-types.ts';
 import { rowLine } from '../logs/text.ts';
 import type { ActionTarget } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { NodeUnits } from '../model/observation.ts';
-import { formatAge, sentenceList } from '../model/text/durations.ts';
+import { formatAge } from '../model/text/durations.ts';
+import { sentenceList } from '../model/text/phrases.ts';
 import { unitsOfTarget } from '../model/topology/targets.ts';
-import { realNames } from '../model/unit.ts';
+import { resolveUnitAliases } from '../model/unit-state.ts';
+import { shellOn } from '../observe/collect/shell.ts';
 import { logOwners } from '../observe/files/finder.ts';
 import { readFiles } from '../observe/files/read-lines.ts';
-import type { Links } from '../observe/ssh/control.ts';
-import type { JournalAsk } from '../observe/systemd/journal.ts';
-import { readJournal } from '../observe/systemd/journal-query.ts';
-import { searchJournals } from '../observe/systemd/journal-search.ts';
-import { createLogSessions, type LogSessions } from '../observe/systemd/log-sessions.ts';
-import { shellOn } from '../observe/systemd/shell.ts';
-import { takeSnapshot } from '../observe/systemd/systemd.ts';
+import { readJournal } from '../observe/journal/journal-query.ts';
+import { searchJournals } from '../observe/journal/journal-search.ts';
+import type { JournalRequest } from '../observe/journal/journalctl.ts';
+import { createLogSessions, type LogSessions } from '../observe/journal/log-sessions.ts';
+import type { SshPool } from '../observe/ssh/pool.ts';
+import { takeSnapshot } from '../observe/systemd/snapshot.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import {
+  InvalidValue,
   jsonLines,
-  NotA,
+  nodeFilterFlag,
   nodes,
-  onNode,
-  TIMES,
+  TIME_FORMATS_HELP,
   text,
   time,
   type ValueType,
   wholeNumber,
 } from './command-line/flags.ts';
 import { connect, loginMs, untilAborted } from './live.ts';
-import { loadConfigFor } from './load-config.ts';
-import { asciiOnly, droppingWriter } from './output.ts';
-import { hasSsh, readNodeWord, readTargets } from './targets.ts';
+import { loadConfigWithServices } from './load-config.ts';
+import { asciiOnly, droppingWriter } from './print.ts';
+import { hasSsh, readTargets, resolveNodeArg } from './targets.ts';
 
 /** A snapshot that took longer than this is too imprecise to measure the node's clock. */
 const SLOW_SNAPSHOT_MS = 1000;
@@ -54,9 +55,11 @@ const level: ValueType<number> = {
   placeholder: 'LEVEL',
   read: (input) => {
     const number = LEVELS.findIndex((name, index) => input === name || input === String(index));
-    return number >= 0 ? number : new NotA('a level', `Choose one of: ${LEVELS.join(', ')}, or 0 to 7.`);
+    return number >= 0
+      ? number
+      : new InvalidValue('a level', `Choose one of: ${LEVELS.join(', ')}, or 0 to 7.`);
   },
-  offers: LEVELS,
+  completions: LEVELS,
 };
 
 /** The syntax of a pattern is checked only on the nodes, because journalctl's PCRE2 accepts more than JavaScript. */
@@ -64,7 +67,7 @@ const pattern: ValueType<string> = {
   placeholder: 'PATTERN',
   read: (input) =>
     input === '' || input.length > PATTERN_CHARS || /\p{Control}/u.test(input)
-      ? new NotA('a pattern', `Write one line of 1 to ${PATTERN_CHARS} characters.`)
+      ? new InvalidValue('a pattern', `Write one line of 1 to ${PATTERN_CHARS} characters.`)
       : input,
 };
 
@@ -82,7 +85,7 @@ const flags = {
   since: { type: time, help: 'only lines since then; see below' },
   priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
   boot: { type: wholeNumber(-9999, 0), short: 'b', help: 'which boot: 0 is this one, -1 the previous one' },
-  ...onNode,
+  ...nodeFilterFlag,
   ...nodes,
   ...jsonLines,
 } as const;
@@ -93,7 +96,7 @@ type Context = CommandContext<typeof flags>;
 const nodeTargets = (nodeArgs: readonly string[], { inventory }: Config): readonly ActionTarget[] => {
   const names =
     nodeArgs.length > 0
-      ? nodeArgs.flatMap((arg) => readNodeWord(arg, inventory))
+      ? nodeArgs.flatMap((arg) => resolveNodeArg(arg, inventory))
       : inventory.nodes.map(({ name }) => name);
   return names.map((node) => ({ kind: 'node', node }));
 };
@@ -135,13 +138,13 @@ export const chooseJournals = (
 };
 
 /** Returns the number of lines, and the query for each node. `nowMs`: when the command began. */
-export const narrowJournal = (
+export const journalQueryFromFlags = (
   { follow = false, since, grep, priority, boot, ...otherFlags }: Context['flags'],
   nowMs: number,
 ) => {
   const lines = otherFlags.lines ?? defaultLineCount({ grep, since });
   const fromMs = since?.(nowMs);
-  const ask = ({ units }: LogPart, atMs: number): JournalAsk => ({
+  const queryFor = ({ units }: LogPart, atMs: number): JournalRequest => ({
     units,
     follow,
     lines,
@@ -150,7 +153,7 @@ export const narrowJournal = (
     priority,
     boot,
   });
-  return { lines, ask };
+  return { lines, queryFor };
 };
 
 const logs = async (context: Context): Promise<number> => {
@@ -158,10 +161,10 @@ const logs = async (context: Context): Promise<number> => {
   if (flags.follow && flags.boot) throw refusal('an earlier boot cannot be followed', 'Remove -f or -b.');
   const { grep } = flags;
   if (grep !== undefined && flags.follow) throw refusal('--grep does not go with -f', 'Remove one of them.');
-  const query = narrowJournal(flags, clock.now());
-  const config = await loadConfigFor(context);
+  const query = journalQueryFromFlags(flags, clock.now());
+  const config = await loadConfigWithServices(context);
   const { parts: requestedParts, leftOut } = chooseJournals(
-    context.words,
+    context.args,
     flags.node ?? [],
     config,
     grep !== undefined,
@@ -171,19 +174,21 @@ const logs = async (context: Context): Promise<number> => {
 
   let sessions: LogSessions | undefined;
   const names = requestedParts.map(({ node }) => node);
-  const links = connect(config, context, names, (node, state) => sessions?.onLink(node, state));
+  const connections = connect(config, context, names, (node, state) =>
+    sessions?.onConnectionState(node, state),
+  );
   try {
-    const snapshots = await takeSnapshots(links, requestedParts, context);
+    const snapshots = await takeSnapshots(connections, requestedParts, context);
     const parts = requestedParts.map((part) => ({
       ...part,
-      units: realNames(snapshots.get(part.node), part.units),
+      units: resolveUnitAliases(snapshots.get(part.node), part.units),
     }));
     if (context.stopped.aborted) return exitCode.unknown;
     const format = flags.json
       ? rowJson
       : (row: LogRow) => (config.ui.ascii ? asciiOnly(rowLine(row)) : rowLine(row));
     const print = (rows: readonly LogRow[]): string => rows.map((row) => `${format(row)}\n`).join('');
-    const reader = { ...query, links, config, parts, merge: createLogMerge(snapshots), print };
+    const reader = { ...query, connections, config, parts, merge: createLogMerge(snapshots), print };
     if (!flags.follow) {
       // A search that leaves out a node cannot say that nothing matches.
       const isComplete = (await printOnce(reader, context)) && (grep === undefined || leftOut.length === 0);
@@ -194,7 +199,7 @@ const logs = async (context: Context): Promise<number> => {
     });
   } finally {
     sessions?.close();
-    await links.close();
+    await connections.close();
   }
 };
 
@@ -222,8 +227,8 @@ const createLogMerge = (snapshots: Snapshots) => {
   };
 };
 
-type JournalReader = ReturnType<typeof narrowJournal> & {
-  readonly links: Links;
+type JournalReader = ReturnType<typeof journalQueryFromFlags> & {
+  readonly connections: SshPool;
   readonly config: Config;
   readonly parts: readonly LogPart[];
   readonly merge: ReturnType<typeof createLogMerge>;
@@ -232,14 +237,14 @@ type JournalReader = ReturnType<typeof narrowJournal> & {
 
 /** Snapshots of the units and of the nodes' clocks, from the nodes that answer. */
 const takeSnapshots = async (
-  links: Links,
+  connections: SshPool,
   parts: readonly LogPart[],
   { clock, stopped }: CommandContext,
 ): Promise<Snapshots> => {
   const timeoutMs = loginMs(parts.length);
   const snapshots = new Map<NodeName, NodeUnits>();
   const snapshotNode = async ({ node, units }: LogPart): Promise<void> => {
-    const connection = links.link(node);
+    const connection = connections.connection(node);
     const take = async () =>
       connection && takeSnapshot(connection, units, { clock, timeoutMs, signal: stopped });
     const first = await take();
@@ -262,7 +267,7 @@ const reportFailure = (
 
 /** Prints the newest lines of all nodes, or the newest matches. Returns false when a node was not read in full. */
 const printOnce = async (
-  { links, config, parts, lines, ask, merge, print }: JournalReader,
+  { connections, config, parts, lines, queryFor, merge, print }: JournalReader,
   context: Context,
 ): Promise<boolean> => {
   const { stdout, stderr, stopped, clock } = context;
@@ -278,21 +283,26 @@ const printOnce = async (
     if (source.state === 'failed') reportFailure(context, batch.node, source);
   };
   const readPart = async (part: LogPart): Promise<void> => {
-    const connection = links.link(part.node);
+    const connection = connections.connection(part.node);
     const shell = connection && shellOn(connection, { signal: stopped });
-    const journal = shell && (await readJournal(shell, ask(part, clock.now()), readOptions.sudo));
-    const { entries = [], trouble } = journal ?? {};
-    const fileQuery = { ...ask(part, clock.now()), showsFailures: true };
+    const journal = shell && (await readJournal(shell, queryFor(part, clock.now()), readOptions.sudo));
+    const { entries = [], problem } = journal ?? {};
+    const fileQuery = { ...queryFor(part, clock.now()), showsFailures: true };
     const files = shell && (await readFiles(shell, ownersOn(config, part.node), fileQuery));
     const batch = { node: part.node, entries: [...entries, ...(files?.entries ?? [])], shed: 0 };
-    onBatch(batch, trouble ? { state: 'failed', ...trouble } : { state: 'read' });
+    onBatch(batch, problem ? { state: 'failed', ...problem } : { state: 'read' });
   };
   if (pattern === undefined) await Promise.all(parts.map(readPart));
   else
     await searchJournals(
       parts,
       { pattern, withinMs, lines, boot, priority },
-      { ...readOptions, link: links.link, owners: (node) => ownersOn(config, node), found: onBatch },
+      {
+        ...readOptions,
+        connection: connections.connection,
+        owners: (node) => ownersOn(config, node),
+        onResult: onBatch,
+      },
     );
   if (stopped.aborted) return false;
   const allRows = merge(parts.flatMap(({ node }) => batches.get(node) ?? []));
@@ -300,7 +310,7 @@ const printOnce = async (
   stdout.write(print(rows));
   const isComplete = sources.every(({ state }) => state !== 'failed');
   if (pattern === undefined) return isComplete;
-  if (rows.length < allRows.length || sources.some((source) => source.state === 'read' && source.isCut))
+  if (rows.length < allRows.length || sources.some((source) => source.state === 'read' && source.isTruncated))
     stderr.write('plasmatop: older matches are left out; raise -n, or narrow the search\n');
   else if (allRows.length === 0 && isComplete)
     stderr.write(`plasmatop: no line of the last ${formatAge(withinMs)} matches\n`);
@@ -319,7 +329,7 @@ const newestRows = (rows: readonly LogRow[], count: number): readonly LogRow[] =
 
 /** Prints each new line until a signal comes. */
 const followUntilStopped = async (
-  { links, config, parts, lines, ask, merge, print }: JournalReader,
+  { connections, config, parts, lines, queryFor, merge, print }: JournalReader,
   context: CommandContext,
   onOpened: (sessions: LogSessions) => void,
 ): Promise<number> => {
@@ -337,11 +347,11 @@ const followUntilStopped = async (
   const timer = setTimeout(printFirstBatches, FIRST_LINES_WAIT_MS);
 
   const sessions = createLogSessions({
-    link: (node) => links.link(node),
+    connection: (node) => connections.connection(node),
     sudo: () => config.ssh.sudo,
     owners: (node) => ownersOn(config, node),
     clock,
-    ask: (_, part) => ask(part, clock.now()),
+    buildQuery: (_, part) => queryFor(part, clock.now()),
     deliver: ({ batches, sources }) => {
       for (const [node, source] of sources) {
         if (source.state === 'failed') reportFailure(context, node, source);
@@ -363,7 +373,7 @@ const followUntilStopped = async (
 };
 
 export const command = defineCommand({
-  words: { usage: '[TARGET…]', type: text('TARGET', 'targets'), many: true },
+  args: { usage: '[TARGET…]', type: text('TARGET', 'targets'), many: true },
   flags,
   sections: [
     {
@@ -375,7 +385,7 @@ export const command = defineCommand({
         ['none', 'with --grep: all nodes'],
       ],
     },
-    TIMES,
+    TIME_FORMATS_HELP,
   ],
   examples: [
     ['plasmatop logs chainfire -f', 'one service on all its nodes, until stopped'],

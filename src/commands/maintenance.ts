@@ -1,32 +1,32 @@
 /** `plasmatop maintenance add|list|remove`: manages maintenance windows from the command line. */
 
-import { maintenanceIn } from '../act/audit/maintenance.ts';
+import { maintenanceIn } from '../act/audit/maintenance-windows.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
 import { policyObjections } from '../act/run/policy.ts';
-import { writeMaintenance } from '../app/maintenance.ts';
 import { pollOnce } from '../app/poll-once.ts';
-import { keepIdentity } from '../config/identity.ts';
+import { writeMaintenance } from '../app/write-maintenance.ts';
+import { saveClusterIdentity } from '../config/identity.ts';
 import type { Config } from '../config/types.ts';
 import { localZone } from '../lib/clock.ts';
-import { targetName, targetWord } from '../model/actions/action-name.ts';
+import { targetName, targetShortName } from '../model/actions/action-name.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { isSameSubject } from '../model/finding.ts';
 import { nodeByName } from '../model/lookup.ts';
+import type { Maintenance, MaintenanceRequest } from '../model/maintenance-schema.ts';
 import {
   activeMaintenance,
   DEFAULT_MAINTENANCE_MS,
   maintenanceNames,
   maintenanceScope,
   maintenanceText,
-} from '../model/maintenance.ts';
-import type { Maintenance, MaintenanceRequest } from '../model/maintenance-schema.ts';
+} from '../model/maintenance-windows.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatAge } from '../model/text/durations.ts';
 import { readEntries, warnSkipped } from './audit.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import { choice, duration, jsonLines, nodes, text } from './command-line/flags.ts';
-import { openLinks } from './live.ts';
-import { loadConfigFor } from './load-config.ts';
+import { openConnections } from './live.ts';
+import { loadConfigWithServices } from './load-config.ts';
 import { maintenanceJson } from './status/json.ts';
 import { readTargets } from './targets.ts';
 
@@ -41,7 +41,7 @@ type Context = CommandContext<typeof flags>;
 
 /** Polls the cluster once. Only the nodes know whether a unit has failed or was started again. */
 const pollCluster = async (config: Config, context: Context): Promise<Cluster> => {
-  const links = openLinks(config, context);
+  const links = openConnections(config, context);
   return pollOnce(config, links, { ...context, onFault: () => {} }).finally(() => links?.close());
 };
 
@@ -49,8 +49,8 @@ const pollCluster = async (config: Config, context: Context): Promise<Cluster> =
 const LISTED_MS = 86_400_000;
 
 const readWindows = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
-  const { entries, bad } = await readEntries(config.audit.file, context);
-  warnSkipped(bad, context);
+  const { entries, invalidLineCount } = await readEntries(config.audit.file, context);
+  warnSkipped(invalidLineCount, context);
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 
@@ -114,7 +114,7 @@ const removeRequest = async (
   const windows = await readWindows(config, context);
   const scopes = names.flatMap((name) => {
     const matchesByName = windows.filter(({ target }) =>
-      [targetName(target), targetWord(target)].includes(name),
+      [targetName(target), targetShortName(target)].includes(name),
     );
     const resolvedTargets = matchesByName.length > 0 ? [] : readTargets('start', [name], [], config).targets;
     const matches = [
@@ -131,7 +131,7 @@ const removeRequest = async (
 };
 
 export const command = defineCommand({
-  words: {
+  args: {
     usage: 'add|list|remove [TARGET…]',
     first: choice('SUBCOMMAND', 'a subcommand', ['add', 'list', 'remove']),
     type: text('TARGET', 'targets'),
@@ -161,17 +161,17 @@ export const command = defineCommand({
     ['77', 'read-only, or a required reason is missing'],
   ],
   run: async (context) => {
-    const [subcommand = 'list', ...names] = context.words;
+    const [subcommand = 'list', ...names] = context.args;
     if (subcommand === 'list' ? names.length > 0 : names.length === 0)
       throw refusal(
         'maintenance takes add TARGET, remove TARGET or list',
         'Example: plasmatop maintenance add node02',
       );
-    const config = await loadConfigFor(context);
+    const config = await loadConfigWithServices(context);
     if (subcommand === 'list') return listWindows(config, context).then(() => exitCode.ok);
     const { reason } = context.flags;
-    const gate = { readOnly: config.readOnly, needsReason: config.audit.reason };
-    const [objection] = policyObjections(gate, reason);
+    const policy = { readOnly: config.readOnly, needsReason: config.audit.reason };
+    const [objection] = policyObjections(policy, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
     const request = {
       ...(await (subcommand === 'add' ? addRequest : removeRequest)(names, config, context)),
@@ -181,9 +181,9 @@ export const command = defineCommand({
       ...config.audit,
       inventory: config.inventory,
     });
-    keepIdentity(config);
+    saveClusterIdentity(config);
     const { cluster } = config.inventory;
-    const problem = await writeMaintenance(request, { gate, audit, cluster, nowMs: context.clock.now() });
+    const problem = await writeMaintenance(request, { policy, audit, cluster, nowMs: context.clock.now() });
     await audit.settled();
     if (problem !== undefined) throw refusal(problem, '', exitCode.cannotCreate);
     const { scopes, forMs } = request;

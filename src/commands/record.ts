@@ -4,7 +4,7 @@ import { defineCommand, exitCode } from './command.ts';
 import { nodes } from './command-line/flags.ts';
 import { recordConsole } from './console/record.ts';
 import { untilAborted, withApp } from './live.ts';
-import { loadConfigFor } from './load-config.ts';
+import { loadConfigWithServices } from './load-config.ts';
 
 export const command = defineCommand({
   flags: nodes,
@@ -16,7 +16,7 @@ export const command = defineCommand({
   run: async (context) => {
     const { clock, stdout, stderr, stopped } = context;
     // The command may be started during an outage, and then waits for the nodes.
-    const loaded = await loadConfigFor(context, stopped);
+    const loaded = await loadConfigWithServices(context, stopped);
     // This command records even if the configuration turns recording off for consoles.
     const config = { ...loaded, readOnly: true, record: { ...loaded.record, enabled: true } };
     const failureController = new AbortController();

@@ -3,21 +3,27 @@
 import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
 import type { ActionTarget } from '../model/action.ts';
-import { targetName, targetWord } from '../model/actions/action-name.ts';
+import { targetName, targetShortName } from '../model/actions/action-name.ts';
 import { commandFor, commandTargets, type Verb } from '../model/actions/verbs.ts';
-import { type Inventory, type NodeName, nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
+import {
+  allTagArguments,
+  type Inventory,
+  type NodeName,
+  nodesTagged,
+  parseTagArgument,
+} from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
-import { plural, sentenceList } from '../model/text/durations.ts';
+import { plural, sentenceList } from '../model/text/phrases.ts';
 import { isStep, serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
 import { hasSeveralUnits } from '../model/topology/service-units.ts';
+import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import { nodesRunning, targetOn } from '../model/topology/targets.ts';
 import type { Service, Step, Topology } from '../model/topology.ts';
 import { refusal } from './command.ts';
 
 type ClusterConfig = Pick<Config, 'topology' | 'inventory'>;
 
-export const unitWords = ({ services, firstBoot }: Topology): readonly string[] =>
+export const serviceAndStepNames = ({ services, firstBoot }: Topology): readonly string[] =>
   [...services, ...firstBoot.steps].map(({ name }) => name);
 
 export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, name: NodeName): boolean =>
@@ -27,7 +33,7 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
  * Parses `NAME` or `NAME@NODE`. In the result, `of` is the service or step with this short name or unit name, or
  * undefined if there is none. If several services share the unit, the node decides.
  */
-export const readUnitWord = (arg: string, config: ClusterConfig) => {
+export const parseUnitArg = (arg: string, config: ClusterConfig) => {
   const { topology } = config;
   const separatorIndex = arg.indexOf('@');
   const [name, node] =
@@ -41,13 +47,13 @@ export const readUnitWord = (arg: string, config: ClusterConfig) => {
   return {
     name,
     node,
-    of: serviceByName(topology, name) ?? servicesWithUnit[0] ?? stepByName(topology, name),
+    owner: serviceByName(topology, name) ?? servicesWithUnit[0] ?? stepByName(topology, name),
   };
 };
 
 /** The nodes that a word names: one node, or those with a tag. */
-export const readNodeWord = (arg: string, inventory: Inventory): readonly NodeName[] => {
-  const tag = tagInWord(arg);
+export const resolveNodeArg = (arg: string, inventory: Inventory): readonly NodeName[] => {
+  const tag = parseTagArgument(arg);
   if (tag === undefined) {
     const nodeNames = inventory.nodes.map(({ name }) => name);
     if (nodeNames.includes(arg)) return [arg];
@@ -55,7 +61,7 @@ export const readNodeWord = (arg: string, inventory: Inventory): readonly NodeNa
   }
   const taggedNodes = nodesTagged(inventory, tag);
   if (taggedNodes.length > 0) return taggedNodes;
-  const tags = tagText(inventory);
+  const tags = allTagArguments(inventory);
   const remedy = tags.length === 0 ? 'Add tags to the nodes in the configuration.' : suggestName(arg, tags);
   throw refusal(`no node has the tag "${tag}"`, remedy);
 };
@@ -64,7 +70,7 @@ export const readNodeWord = (arg: string, inventory: Inventory): readonly NodeNa
  * Returns the nodes of a service or step that `nodeArgs` select, or all its nodes if there are no `nodeArgs`. A tag
  * selects only the tagged nodes that run it. Throws a `Refusal` instead of returning an empty list.
  */
-export const placeUnit = (
+export const selectNodesRunning = (
   unit: Service | Step,
   nodeArgs: readonly string[],
   inventory: Inventory,
@@ -79,8 +85,8 @@ export const placeUnit = (
     );
   if (nodeArgs.length === 0 && runningNodes.length === 0) throw notRunningError('any node');
   const selectedNodes = nodeArgs.flatMap((arg) => {
-    const nodes = readNodeWord(arg, inventory).filter((node) => runningNodes.includes(node));
-    const tag = tagInWord(arg);
+    const nodes = resolveNodeArg(arg, inventory).filter((node) => runningNodes.includes(node));
+    const tag = parseTagArgument(arg);
     if (nodes.length === 0) throw notRunningError(tag === undefined ? arg : `any node with the tag ${tag}`);
     return nodes;
   });
@@ -116,15 +122,15 @@ const readTarget = (
 ): readonly ActionTarget[] => {
   const { topology, inventory } = config;
   const wholeNodes = (conflictText: string): readonly ActionTarget[] => {
-    const nodes = readNodeWord(arg, inventory);
+    const nodes = resolveNodeArg(arg, inventory);
     checkKind(verb, 'node', '', nodes);
     if (nodeArgs.length > 0) throw refusal(`${arg} ${conflictText}`, 'Remove --node.');
     return nodes.map((node) => ({ kind: 'node', node }));
   };
-  if (tagInWord(arg) !== undefined) return wholeNodes('already names nodes');
+  if (parseTagArgument(arg) !== undefined) return wholeNodes('already names nodes');
   refuseOneOfSeveral(topology, arg);
   const nodeNames = inventory.nodes.map(({ name }) => name);
-  const { name, node, of: owner } = readUnitWord(arg, config);
+  const { name, node, owner } = parseUnitArg(arg, config);
   if (node === undefined && nodeNames.includes(name)) {
     if (owner === undefined) return wholeNodes('is already a node');
     throw refusal(`"${name}" is both a node and a service or step`, `For the service, write ${name}@NODE.`);
@@ -133,12 +139,12 @@ const readTarget = (
     const takesNodes = node === undefined && commandTargets(verb).includes('node');
     throw refusal(
       `no ${takesNodes ? 'service, step or node' : 'service or step'} is called "${name}"`,
-      suggestName(name, [...unitWords(topology), ...(takesNodes ? nodeNames : [])]),
+      suggestName(name, [...serviceAndStepNames(topology), ...(takesNodes ? nodeNames : [])]),
     );
   }
   if (node !== undefined && nodeArgs.length > 0)
     throw refusal(`${arg} already names its node`, 'Remove --node or @NODE.');
-  const nodes = placeUnit(owner, node === undefined ? nodeArgs : [node], inventory);
+  const nodes = selectNodesRunning(owner, node === undefined ? nodeArgs : [node], inventory);
   checkKind(verb, isStep(owner) ? 'step' : 'instance', owner.name, nodes);
   return nodes.map((node) => targetOn(owner, node));
 };
@@ -169,7 +175,7 @@ export const readTargets = (
   if (otherTargets.length === 0) return { targets, title: targetName(first) };
   const isOneUnit = targetArgs.length === 1 && !targetArgs[0]?.includes('@');
   const title = isOneUnit
-    ? `${targetWord(first)} on ${plural(targets.length, 'node')}`
+    ? `${targetShortName(first)} on ${plural(targets.length, 'node')}`
     : plural(targets.length, 'target');
   return { targets, title };
 };

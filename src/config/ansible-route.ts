@@ -1,16 +1,16 @@
 /** Turns the variables of a host into the route that Ansible's ssh connection takes (ansible-core 2.20). */
 import { THIS_HOST } from '../model/inventory.ts';
-import { hopOfCommand } from '../observe/ssh/jumps.ts';
-import { NodesFault } from './ranges.ts';
+import { hopOfCommand } from '../observe/ssh/jump-hosts.ts';
+import { NodeListError } from './ranges.ts';
 import { isSshName, sshOptionSchema } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 import { isAddress } from './topology/names.ts';
 
 /** Ansible variables by name, without `ansible_`. A YAML null becomes undefined, and overrides a group's value. */
-export type Vars = Record<string, string | undefined>;
+export type AnsibleVars = Record<string, string | undefined>;
 
 const SSH_CONNECTION_PLUGIN = /^(?:ansible\.builtin\.)?(?:ssh|smart|paramiko(?:_ssh)?)$/u;
-const OPTION_PREFIX_BY_FLAG: Vars = {
+const OPTION_PREFIX_BY_FLAG: AnsibleVars = {
   '-o': '',
   '-J': 'ProxyJump=',
   '-p': 'Port=',
@@ -31,7 +31,7 @@ const CONFIGURE_SSH_REMEDY = 'to see their units, give them "ssh:" under "nodes:
 const SSH_CONFIG_REMEDY = 'set up the login in ssh_config instead, which Ansible reads, too';
 
 /** Splits a line as Python's shlex does, up to a comment. */
-export const wordsOf = (line: string): readonly string[] => {
+export const shlexSplit = (line: string): readonly string[] => {
   const tokens = [''];
   for (const [part, singleQuoted, doubleQuoted, escaped] of line.matchAll(
     /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|./gsu,
@@ -45,10 +45,10 @@ export const wordsOf = (line: string): readonly string[] => {
   return tokens.filter((token) => token !== '');
 };
 
-/** Throws a `NodesFault` if the text is a Jinja template or a vault secret. `subject` names it in the message. */
+/** Throws a `NodeListError` if the text is a Jinja template or a vault secret. `subject` names it in the message. */
 export const refuseTemplate = (text: string, subject: string): void => {
   if (/\{[{%#]|^\$ANSIBLE_VAULT/u.test(text))
-    throw new NodesFault(`${subject} is a Jinja template or a secret of Ansible`, 'write its value');
+    throw new NodeListError(`${subject} is a Jinja template or a secret of Ansible`, 'write its value');
 };
 
 /** Converts a ProxyCommand to a ProxyJump if it names only a host, a user and a port. */
@@ -62,7 +62,7 @@ const proxyCommandToJump = (option: string): string => {
 
 /** Converts ssh arguments to `Key=value` options. An unknown flag is kept unchanged. */
 const parseSshArgs = (args = ''): readonly string[] => {
-  const tokens = wordsOf(args).values();
+  const tokens = shlexSplit(args).values();
   return Array.from(tokens, (token) => {
     const key = OPTION_PREFIX_BY_FLAG[token.slice(0, 2)];
     // The value is either attached to its flag, or is the next token, which is consumed here.
@@ -72,10 +72,10 @@ const parseSshArgs = (args = ''): readonly string[] => {
 };
 
 /** The old spelling `ansible_ssh_KEY` wins over `ansible_KEY`, wherever each of the two is set. */
-const connectionVar = (vars: Vars, key: string): string | undefined => vars[`ssh_${key}`] ?? vars[key];
+const connectionVar = (vars: AnsibleVars, key: string): string | undefined => vars[`ssh_${key}`] ?? vars[key];
 
 /** Returns the options in the order of Ansible's command line, of which ssh takes the first value. */
-const sshOptionsOf = (vars: Vars): readonly string[] => [
+const sshOptionsOf = (vars: AnsibleVars): readonly string[] => [
   ...parseSshArgs(vars.ssh_args),
   ...Object.entries(OPTION_BY_VARIABLE).flatMap(([key, option]) => {
     const value = connectionVar(vars, key);
@@ -90,7 +90,7 @@ const hasJumpHost = (name: string, options: readonly string[]): boolean => {
   // After ProxyJump=none, ssh still takes a ProxyCommand, but no jump host.
   const [jump = '', ...laterJumps] = options.filter((option) => /^proxyjump=/iu.test(option));
   if (/=none$/iu.test(jump) && laterJumps.some((option) => option !== jump))
-    throw new NodesFault(`${name} has both ProxyJump=none and a jump host`, 'remove one of them');
+    throw new NodeListError(`${name} has both ProxyJump=none and a jump host`, 'remove one of them');
   return /=(?!none$)/iu.test(jump);
 };
 
@@ -98,19 +98,19 @@ const hasJumpHost = (name: string, options: readonly string[]): boolean => {
 const allowedOptions = (
   name: string,
   options: readonly string[],
-  addNote: (fault: NodesFault) => void,
+  addNote: (fault: NodeListError) => void,
 ): readonly string[] =>
   options.filter((option) => {
     // Only the option's name is reported, because its value may be a secret.
     const [key] = option.split(/[=\s]/u, 1);
     const isAllowed = sshOptionSchema.safeParse(option).success;
     if (MAY_CHANGE_DESTINATION.test(option) || (!isAllowed && /^(?:proxy|bind)/iu.test(option)))
-      throw new NodesFault(
+      throw new NodeListError(
         `the route to ${name} is not known: its ${key} is not supported`,
         SSH_CONFIG_REMEDY,
       );
     if (!isAllowed)
-      addNote(new NodesFault(`${key} is not passed on to ssh, so a login may fail`, SSH_CONFIG_REMEDY));
+      addNote(new NodeListError(`${key} is not passed on to ssh, so a login may fail`, SSH_CONFIG_REMEDY));
     return isAllowed && !/^(?:user|port)=/iu.test(option);
   });
 
@@ -122,19 +122,23 @@ const sshDestination = (name: string, address: string, options: readonly string[
   const target = port === undefined ? login : `ssh://${login}:${port}`;
   if (!isAddress(address) || !isSshName(target)) {
     const remedy = 'correct its ansible_host, ansible_user and ansible_port, or move them to ssh_config';
-    throw new NodesFault(`${name} cannot be reached as "${target}"`, remedy);
+    throw new NodeListError(`${name} cannot be reached as "${target}"`, remedy);
   }
   return target;
 };
 
-/** Throws a `NodesFault` if the route is unknown. `addNote` gets the ignored settings, which cannot change the host. */
-export const routeOf = (name: string, vars: Vars, addNote: (fault: NodesFault) => void): NodeEntry => {
+/** Throws a `NodeListError` if the route is unknown. `addNote` gets the ignored settings, which cannot change the host. */
+export const ansibleNodeEntry = (
+  name: string,
+  vars: AnsibleVars,
+  addNote: (fault: NodeListError) => void,
+): NodeEntry => {
   for (const [key, value = ''] of Object.entries(vars))
     if (!/key_file|password/u.test(key)) refuseTemplate(value, `ansible_${key} of ${name}`);
   const address = connectionVar(vars, 'host') ?? name;
   const connection = connectionVar(vars, 'connection') ?? 'ssh';
   if (!/^(?:\/usr\/bin\/)?ssh$/u.test(vars.ssh_executable ?? 'ssh'))
-    throw new NodesFault(`${name} has an ansible_ssh_executable, which is not run`, SSH_CONFIG_REMEDY);
+    throw new NodeListError(`${name} has an ansible_ssh_executable, which is not run`, SSH_CONFIG_REMEDY);
   const isSsh = SSH_CONNECTION_PLUGIN.test(connection);
   const options = isSsh ? sshOptionsOf(vars) : [];
   const isBehindJumpHost = hasJumpHost(name, options);
@@ -144,12 +148,12 @@ export const routeOf = (name: string, vars: Vars, addNote: (fault: NodesFault) =
   const isThisHost = connection === 'local' && ['localhost', '127.0.0.1'].includes(address);
   const ssh = isThisHost ? THIS_HOST : isSsh && target;
   if (!ssh)
-    addNote(new NodesFault(`hosts with the connection ${connection} get no ssh`, CONFIGURE_SSH_REMEDY));
+    addNote(new NodeListError(`hosts with the connection ${connection} get no ssh`, CONFIGURE_SSH_REMEDY));
   return {
     name,
     ...(address !== name && { address }),
     ...(ssh !== address && { ssh }),
-    ...(sshOptions.length > 0 && { sshOptions }),
+    ...(sshOptions.length > 0 && { sshOptions: [...sshOptions] }),
     // From this host, an address behind a jump host may belong to another machine, so the checks go over ssh.
     ...(isBehindJumpHost && { via: 'ssh' }),
   };

@@ -5,10 +5,10 @@ import { isIPv6 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { tryRead } from '../lib/try-read.ts';
-import { refuseTemplate, routeOf, type Vars, wordsOf } from './ansible-route.ts';
+import { type AnsibleVars, ansibleNodeEntry, refuseTemplate, shlexSplit } from './ansible-route.ts';
 import type { Environment } from './paths.ts';
-import { expandRanges, MAX_NODES, NodesFault, tooMany } from './ranges.ts';
-import { lookAt, readText } from './read-text.ts';
+import { expandRanges, MAX_NODES, NodeListError, tooManyNodesError } from './ranges.ts';
+import { checkReadable, readText } from './read-text.ts';
 import { isNodeName } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 
@@ -33,11 +33,11 @@ const EXPORT_REMEDY =
   'name an export in another folder: ansible-inventory -i FILE --list --yaml (it holds secrets)';
 const MOVE_SETTING_REMEDY = 'Ansible may take another route; set the same in the inventory or in ssh_config';
 
-type Group = { readonly name: string; readonly vars: Vars; readonly parents: Set<Group> };
-type Host = { readonly vars: Vars; readonly groups: Set<Group> };
+type Group = { readonly name: string; readonly vars: AnsibleVars; readonly parents: Set<Group> };
+type Host = { readonly vars: AnsibleVars; readonly groups: Set<Group> };
 type Pairs = readonly (readonly [string, unknown])[];
 
-const connectionVars = (pairs: Pairs): Vars =>
+const connectionVars = (pairs: Pairs): AnsibleVars =>
   Object.fromEntries(
     pairs.flatMap(([key, value]) => {
       const name = CONNECTION_VARIABLE.exec(key)?.[1]?.replace(/pass$/u, 'password');
@@ -48,8 +48,8 @@ const connectionVars = (pairs: Pairs): Vars =>
   );
 
 /** The error for a file that only Ansible itself can evaluate. Such a file is skipped with a note. */
-const needsAnsibleError = (reason: string): NodesFault =>
-  new NodesFault(
+const needsAnsibleError = (reason: string): NodeListError =>
+  new NodeListError(
     `not read, because ${reason}; Ansible may find other hosts or addresses there`,
     EXPORT_REMEDY,
   );
@@ -60,11 +60,11 @@ const createInventoryBuilder = () => {
   let mentions = 0;
   const ensureGroup = (name: string): Group => {
     if (!GROUP_NAME.test(name))
-      throw new NodesFault(`"${name}" is not a valid group name`, 'use letters, digits, "-", "_" and "."');
+      throw new NodeListError(`"${name}" is not a valid group name`, 'use letters, digits, "-", "_" and "."');
     const group = groups.get(name) ?? { name, vars: {}, parents: new Set() };
     groups.set(name, group);
     if (groups.size > MAX_GROUPS)
-      throw new NodesFault(`it has more than ${MAX_GROUPS} groups`, 'name a smaller inventory');
+      throw new NodeListError(`it has more than ${MAX_GROUPS} groups`, 'name a smaller inventory');
     return group;
   };
   const addHosts = (group: Group, pattern: string, pairs: Pairs): void => {
@@ -73,7 +73,10 @@ const createInventoryBuilder = () => {
     const vars = connectionVars(pairs);
     for (const name of expandRanges(port ? pattern.slice(0, -port.length - 1) : pattern)) {
       if (!isNodeName(name) || name.endsWith(':'))
-        throw new NodesFault(`"${name}" is not a valid host name`, 'use letters, digits, "-", "_" and "."');
+        throw new NodeListError(
+          `"${name}" is not a valid host name`,
+          'use letters, digits, "-", "_" and "."',
+        );
       // The port in a name counts only at the first mention.
       const host = hosts.get(name) ?? { vars: { ...(port && { port }) }, groups: new Set() };
       // Ansible gives the variables of a host to the group of the same name, if there is one by now.
@@ -81,7 +84,7 @@ const createInventoryBuilder = () => {
       host.groups.add(group);
       mentions += 1;
       hosts.set(name, host);
-      if (hosts.size > MAX_NODES || mentions > MAX_MENTIONS) throw tooMany('it');
+      if (hosts.size > MAX_NODES || mentions > MAX_MENTIONS) throw tooManyNodesError('it');
     }
   };
   return { groups, hosts, ensureGroup, addHosts };
@@ -95,7 +98,7 @@ const LITERAL = /^(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(\d+))\s*(?:#.*)?$/
 const parseAssignment = (text: string): readonly [string, string] => {
   const equalsIndex = text.indexOf('=');
   if (equalsIndex < 0)
-    throw new NodesFault(`"${text}" is not a variable assignment`, 'write it as name=value');
+    throw new NodeListError(`"${text}" is not a variable assignment`, 'write it as name=value');
   const value = text.slice(equalsIndex + 1).trim();
   const [, singleQuoted, doubleQuoted, digits] = LITERAL.exec(value) ?? [];
   const literal = digits ?? doubleQuoted ?? singleQuoted;
@@ -108,7 +111,7 @@ const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): voi
   // Children are resolved last, because naming a group as a child does not yet create it in Ansible.
   const children: [string, Group][] = [];
   const readLine = (line: string): void => {
-    const [first, ...assignments] = wordsOf(line);
+    const [first, ...assignments] = shlexSplit(line);
     if (first === undefined || first.startsWith(';')) return;
     const header = /^\[([^:\]]+)(?::(hosts|vars|children))?\]$/u.exec(first);
     if (header !== null) {
@@ -130,7 +133,7 @@ const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): voi
     try {
       readLine(line);
     } catch (error) {
-      throw error instanceof NodesFault ? Object.assign(error, { line: index + 1 }) : error;
+      throw error instanceof NodeListError ? Object.assign(error, { line: index + 1 }) : error;
     }
   }
   for (const [name, parent] of children) ensureGroup(name).parents.add(parent);
@@ -139,7 +142,7 @@ const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): voi
 /** Returns the entries of a YAML mapping. Like Ansible, it treats a single name as a mapping with that key. */
 const pairsOf = (value: unknown): Pairs => {
   if (Array.isArray(value))
-    throw new NodesFault('it has a list where Ansible expects a mapping', 'write "web01:", not "- web01"');
+    throw new NodeListError('it has a list where Ansible expects a mapping', 'write "web01:", not "- web01"');
   if (typeof value === 'string') return NULL_VALUES.includes(value) ? [] : [[value, '']];
   return Object.entries(value ?? {});
 };
@@ -148,7 +151,8 @@ const yamlPairs = (text: string): Pairs => {
   const parsed = tryRead(() =>
     parse(text, { schema: 'failsafe', merge: true, uniqueKeys: false, logLevel: 'error' }),
   );
-  if (!parsed.ok) throw new NodesFault(`it is not valid YAML: ${parsed.why.split(/:?\n/u, 1)}`, 'correct it');
+  if (!parsed.ok)
+    throw new NodeListError(`it is not valid YAML: ${parsed.why.split(/:?\n/u, 1)}`, 'correct it');
   return pairsOf(parsed.value);
 };
 
@@ -173,7 +177,7 @@ const readYaml = (topLevel: Pairs, { ensureGroup, addHosts }: InventoryBuilder):
     } else if (key === 'children') {
       for (const [name, body] of pairsOf(value)) readGroup(name, body).parents.add(parent);
     } else {
-      throw new NodesFault(`group ${parent.name} has the key "${key}"`, 'use hosts, vars and children');
+      throw new NodeListError(`group ${parent.name} has the key "${key}"`, 'use hosts, vars and children');
     }
   };
   for (const [name, body] of topLevel) readGroup(name, body);
@@ -188,7 +192,10 @@ const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
     if (cachedDepth !== undefined) return cachedDepth;
     if (path.includes(group)) {
       const cycle = [...path.slice(path.indexOf(group)), group].map(({ name }) => name);
-      throw new NodesFault(`a group contains itself: ${cycle.join(' in ')}`, 'remove one of these children');
+      throw new NodeListError(
+        `a group contains itself: ${cycle.join(' in ')}`,
+        'remove one of these children',
+      );
     }
     path.push(group);
     const depth = 1 + Math.max(group.name === 'all' ? -1 : 0, ...[...group.parents].map(depthOf));
@@ -215,8 +222,8 @@ const readHosts = (path: string, text: string, builder: InventoryBuilder): void 
 const createFileReader = (path: string) => {
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
   const files = [join(folder, 'group_vars'), join(folder, 'host_vars')];
-  const notes = new Map<string, NodesFault>();
-  const addNote = (fault: NodesFault, file = path) =>
+  const notes = new Map<string, NodeListError>();
+  const addNote = (fault: NodeListError, file = path) =>
     notes.set(file + fault.message, Object.assign(fault, { file }));
   /** Calls `onFile` for a file, or for each file below a folder. */
   const readTree = (
@@ -226,27 +233,27 @@ const createFileReader = (path: string) => {
   ): void => {
     files.push(file);
     if (files.length > MAX_FILES)
-      throw new NodesFault('it has too many files', 'look for a loop of symbolic links');
+      throw new NodeListError('it has too many files', 'look for a loop of symbolic links');
     const names = tryRead(() => readdirSync(file).filter((name) => !skipPattern.test(name)));
     const content = readText(file);
     try {
       if (names.ok) for (const name of names.value.sort()) readTree(join(file, name), skipPattern, onFile);
       else if ('reason' in content)
-        throw new NodesFault(`cannot be read: ${content.reason}`, 'name readable INI or YAML');
+        throw new NodeListError(`cannot be read: ${content.reason}`, 'name readable INI or YAML');
       else if (content.text.startsWith('$ANSIBLE_VAULT')) throw needsAnsibleError('it is encrypted');
       else onFile(file, content.text);
     } catch (error) {
-      if (!(error instanceof NodesFault)) throw error;
+      if (!(error instanceof NodeListError)) throw error;
       const isSkippable = error.remedy === EXPORT_REMEDY;
       if (!isSkippable) throw Object.assign(error, { file: error.file ?? file });
       addNote(error, file);
     }
   };
-  const readVars = (stem: string): Vars => {
-    const vars: Vars = {};
+  const readVars = (stem: string): AnsibleVars => {
+    const vars: AnsibleVars = {};
     // Only the first that exists counts: a folder hides the file of the same name.
     const paths = ['', '.yml', '.yaml', '.json'].map((extension) => join(folder, stem + extension));
-    const existingPath = paths.find((candidate) => lookAt(candidate)?.reason !== 'no such file');
+    const existingPath = paths.find((candidate) => checkReadable(candidate)?.reason !== 'no such file');
     if (existingPath)
       readTree(existingPath, SKIPPED_VARS_FILE, (_, text) =>
         Object.assign(vars, connectionVars(yamlPairs(text))),
@@ -262,7 +269,7 @@ type FileReader = ReturnType<typeof createFileReader>;
 /** Adds a note for each setting outside the inventory that may change how Ansible reaches a host. */
 const noteExternalSettings = ({ env, cwd, home }: Environment, { folder, addNote }: FileReader): void => {
   const externalSettingNote = (subject: string) =>
-    new NodesFault(`${subject} is outside the inventory, and not read`, MOVE_SETTING_REMEDY);
+    new NodeListError(`${subject} is outside the inventory, and not read`, MOVE_SETTING_REMEDY);
   const defaultPaths = [`${cwd}/ansible.cfg`, `${home}/.ansible.cfg`, '/etc/ansible/ansible.cfg'];
   const file = [env.ANSIBLE_CONFIG ?? '', ...defaultPaths].find(existsSync) ?? '';
   const content = readText(file);
@@ -281,17 +288,18 @@ const maySelect = (selector: string, host: string): boolean =>
 
 /**
  * Reads an inventory file or folder. Returns its hosts in order, all paths that were read, and notes on the skipped
- * parts. `selectors` limits the hosts to the values of `--nodes`. Throws a `NodesFault`, also for an unknown route.
+ * parts. `selectors` limits the hosts to the values of `--nodes`. Throws a `NodeListError`, also for an unknown route.
  */
 export const readAnsible = (path: string, environment: Environment, selectors?: readonly string[]) => {
   const reader = createFileReader(path);
   const { files, notes } = reader;
   const builder = createInventoryBuilder();
-  const [allGroup, ungrouped] = [builder.ensureGroup('all'), builder.ensureGroup('ungrouped')];
+  const allGroup = builder.ensureGroup('all');
+  const ungrouped = builder.ensureGroup('ungrouped');
   reader.readTree(path, SKIPPED_INVENTORY_FILE, (file, text) => readHosts(file, text, builder));
   const orderedGroups = groupsByPrecedence(builder);
   if (builder.hosts.size === 0)
-    throw [...notes.values()][0] ?? new NodesFault('it names no host', 'name an Ansible inventory');
+    throw [...notes.values()][0] ?? new NodeListError('it names no host', 'name an Ansible inventory');
   const fileVarsByGroup = new Map(
     orderedGroups.map((group) => [group, reader.readVars(`group_vars/${group.name}`)]),
   );
@@ -312,8 +320,8 @@ export const readAnsible = (path: string, environment: Environment, selectors?: 
       ...appliedGroups.map(({ vars }) => vars),
       ...appliedGroups.map((group) => fileVarsByGroup.get(group)),
     ];
-    const vars: Vars = Object.assign({}, ...layers, hostVars, reader.readVars(`host_vars/${name}`));
-    return { ...routeOf(name, vars, reader.addNote), ...(tags.length > 0 && { tags }) };
+    const vars: AnsibleVars = Object.assign({}, ...layers, hostVars, reader.readVars(`host_vars/${name}`));
+    return { ...ansibleNodeEntry(name, vars, reader.addNote), ...(tags.length > 0 && { tags }) };
   });
 
   noteExternalSettings(environment, reader);

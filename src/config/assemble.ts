@@ -2,14 +2,14 @@
 
 import { dirname, join } from 'node:path';
 import { isUtf8 } from '../model/appearance.ts';
-import { type Inventory, UNNAMED } from '../model/inventory.ts';
-import type { Problem } from '../model/problem.ts';
+import type { Problem } from '../model/config-problem.ts';
+import { DEFAULT_CLUSTER_NAME, type Inventory } from '../model/inventory.ts';
 import type { Topology } from '../model/topology.ts';
-import { readPoll, readUsers, withThresholds } from './check-schedule.ts';
+import { applyServiceSettings, readPoll, readUserChecks } from './check-schedule.ts';
 import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
 import { withIdentity } from './identity.ts';
-import type { NamedNodes } from './inventory.ts';
-import { buildInventory, inventoryOfFlag, sameUnits, withEntries } from './inventory.ts';
+import type { NodeFlagSelection } from './inventory.ts';
+import { buildInventory, mergeNodeEntries, selectInventoryNodes, sharedUnitConflicts } from './inventory.ts';
 import { readCommands, readKeys } from './keys.ts';
 import type { ChosenTopology, ConfigSource, LoadOptions, ParsedConfigFile } from './load-inputs.ts';
 import {
@@ -20,15 +20,16 @@ import {
 } from './load-inputs.ts';
 import { statePath } from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
-import type { NamedFiles } from './safe-file.ts';
-import { NO_OTHERS, namedFiles } from './safe-file.ts';
+import type { SafeFileReader } from './safe-file.ts';
+import { createSafeFileReader, ONLY_SELF_AND_ROOT } from './safe-file.ts';
 import { type ConfigFile, configSchema, DEFAULT_RECORD_HOURS, type NodeEntry } from './schema.ts';
-import { type Refused, type Report, refused } from './topology/source.ts';
+import { type LoadFailure, loadFailure, type Report } from './topology/parse-yaml.ts';
 import { programDigest, type Trust, trustNeeded } from './trust.ts';
 import type { Config } from './types.ts';
 
 /** `trust` lists the settings that need the operator's trust if the file was only found in the current folder. */
-export type AssembledConfig = { readonly ok: true; readonly config: Config; readonly trust: Trust } | Refused;
+export type AssembledConfig =
+  { readonly ok: true; readonly config: Config; readonly trust: Trust } | LoadFailure;
 
 const DEFAULT_CONNECT_MS = 5000;
 
@@ -38,17 +39,17 @@ type Context = {
   /** The content of the configuration file, or the defaults if there is none. */
   readonly settings: ConfigFile;
   /** The nodes that the command line selects. */
-  readonly selection: NamedNodes;
+  readonly selection: NodeFlagSelection;
   readonly problems: Problem[];
   readonly report: Report;
   readonly resolvePath: (path: string) => string;
   /** Reads the files that the configuration refers to. */
-  readonly files: NamedFiles;
+  readonly files: SafeFileReader;
 };
 
 const createContext = (
   options: LoadOptions,
-  selection: NamedNodes,
+  selection: NodeFlagSelection,
   parsed: ParsedConfigFile | undefined,
   source: ConfigSource | undefined,
 ): Context => {
@@ -57,7 +58,7 @@ const createContext = (
   const report: Report = (path, message, remedy) =>
     problems.push(parsed?.problemAt(path, message, remedy) ?? { path: '', message, remedy });
   const resolvePath = pathResolver(source === undefined ? options.cwd : dirname(source.path), options.home);
-  const files = namedFiles(resolvePath, source?.owners ?? NO_OTHERS, report);
+  const files = createSafeFileReader(resolvePath, source?.owners ?? ONLY_SELF_AND_ROOT, report);
   return { options, settings, selection, problems, report, resolvePath, files };
 };
 
@@ -69,12 +70,12 @@ const isDiscoveryNeeded = ({ options, settings, selection }: Context): boolean =
   if (leavesServicesToDiscovery(options, settings)) return true;
   const hasTopology =
     (options.topologyFile ?? settings.topology ?? DISCOVERED_TOPOLOGY_NAME) !== DISCOVERED_TOPOLOGY_NAME;
-  return selection.words !== undefined && settings.nodes === undefined && !hasTopology;
+  return selection.selectors !== undefined && settings.nodes === undefined && !hasTopology;
 };
 
 /** In fleet mode, only Prometheus knows the nodes. */
 const isFleetMode = ({ settings, selection }: Context): boolean =>
-  settings.prometheus !== undefined && settings.nodes === undefined && selection.words === undefined;
+  settings.prometheus !== undefined && settings.nodes === undefined && selection.selectors === undefined;
 
 const withDiscoveredServices = (
   entries: readonly NodeEntry[],
@@ -96,7 +97,7 @@ const buildInventories = (
 ): Inventories => {
   const nodeDefaults = { topology, serverName: settings.tls.serverName, via: settings.via };
   const discoveredNodes = options.discovered?.nodes;
-  const entries = withEntries(
+  const entries = mergeNodeEntries(
     settings.nodes ? withDiscoveredServices(settings.nodes, discoveredNodes) : (discoveredNodes ?? []),
     withDiscoveredServices(selection.entries, discoveredNodes),
   );
@@ -106,8 +107,8 @@ const buildInventories = (
     entries,
     report,
   });
-  if (selection.words === undefined) return { full, selected: full };
-  const result = inventoryOfFlag({ ...nodeDefaults, inventory: full, words: selection.words });
+  if (selection.selectors === undefined) return { full, selected: full };
+  const result = selectInventoryNodes({ ...nodeDefaults, inventory: full, selectors: selection.selectors });
   if (!result.ok) problems.push(...result.problems);
   return { full, selected: result.ok ? result.inventory : full };
 };
@@ -115,13 +116,13 @@ const buildInventories = (
 /** Reports missing nodes, and nodes that do not fit the chosen topology. */
 const validateNodeSettings = (context: Context, topology: Topology): void => {
   const { options, settings, selection, report } = context;
-  if ((settings.nodes ?? selection.words ?? settings.prometheus) === undefined && !options.isTrusting)
+  if ((settings.nodes ?? selection.selectors ?? settings.prometheus) === undefined && !options.isTrusting)
     report(
       ['nodes'],
       '"nodes" is missing',
       'add "nodes:" with one "- name:" per node, or name them with --nodes a,b,c',
     );
-  for (const conflict of isFleetMode(context) ? sameUnits(topology) : [])
+  for (const conflict of isFleetMode(context) ? sharedUnitConflicts(topology) : [])
     report(
       ['prometheus'],
       `${conflict}, and Prometheus cannot tell which one a node runs`,
@@ -171,9 +172,11 @@ const identifyCluster = (
 ) => {
   const { options, settings } = context;
   const soleNode = selected.nodes.length === 1 ? selected.nodes[0] : undefined;
-  const takesNodeName = soleNode !== undefined && !isFleetMode(context) && full.cluster === UNNAMED;
+  const takesNodeName =
+    soleNode !== undefined && !isFleetMode(context) && full.cluster === DEFAULT_CLUSTER_NAME;
   const inventory = takesNodeName ? { ...selected, cluster: soleNode.name } : selected;
-  const isNamed = settings.cluster !== undefined || (topologyFile !== undefined && full.cluster !== UNNAMED);
+  const isNamed =
+    settings.cluster !== undefined || (topologyFile !== undefined && full.cluster !== DEFAULT_CLUSTER_NAME);
   const nodesInFile = full.nodes.slice(0, settings.nodes?.length ?? 0);
   return withIdentity(
     isNamed ? { ...inventory, isNamed } : inventory,
@@ -211,10 +214,11 @@ const withUserChecks = (
   { full, selected }: Inventories,
 ): Topology => {
   const nodeNames = [...full.nodes, ...selected.nodes].map(({ name }) => name);
-  const doors = [...readUsers(settings, nodeNames, report), ...(topology.doors ?? [])].filter(
-    ({ from }) => from === undefined || selected.nodes.some(({ name }) => name === from),
-  );
-  return doors.length > 0 ? { ...topology, doors } : topology;
+  const entryPoints = [
+    ...readUserChecks(settings, nodeNames, report),
+    ...(topology.entryPoints ?? []),
+  ].filter(({ from }) => from === undefined || selected.nodes.some(({ name }) => name === from));
+  return entryPoints.length > 0 ? { ...topology, entryPoints } : topology;
 };
 
 const uiSettings = (
@@ -257,12 +261,12 @@ const notifySettings = (
 
 /** A topology needs no trust if a flag names it, or if it was discovered and so has only checks of known software. */
 const untrustedTopology = ({ topologyFile }: LoadOptions, topology: Topology): Topology | undefined =>
-  topologyFile === undefined && !topology.isFound ? topology : undefined;
+  topologyFile === undefined && !topology.isDiscovered ? topology : undefined;
 
 /** Returns the configuration, or all of its problems. `parsed` and `source` are undefined if there is no file. */
 export const assembleConfig = (
   options: LoadOptions,
-  selection: NamedNodes,
+  selection: NodeFlagSelection,
   { topology: baseTopology, path: topologyFile }: ChosenTopology,
   parsed: ParsedConfigFile | undefined,
   source: ConfigSource | undefined,
@@ -273,7 +277,7 @@ export const assembleConfig = (
   const poll = readPoll(settings.poll ?? {}, report);
   // With discovery, an unknown service is not an error, because it may be found later.
   const reportUnknownService = isDiscoveryForced(context) ? () => {} : report;
-  const topology = withThresholds(baseTopology, settings, poll, report, reportUnknownService);
+  const topology = applyServiceSettings(baseTopology, settings, poll, report, reportUnknownService);
 
   const inventories = buildInventories(context, topology);
   validateNodeSettings(context, topology);
@@ -301,7 +305,7 @@ export const assembleConfig = (
     ...(needsDiscovery && { needsDiscovery }),
     ignoredUnits: settings.ignoreUnits ?? [],
     inventory,
-    writtenNodes: withEntries(settings.nodes ?? [], selection.entries),
+    configuredNodeEntries: mergeNodeEntries(settings.nodes ?? [], selection.entries),
     ...(isFleetMode(context) && { isFleet: true }),
     ...(prometheus !== undefined && { prometheus }),
     poll,
@@ -316,7 +320,7 @@ export const assembleConfig = (
     audit: auditSettings(context),
     ...(commands.length > 0 && { commands }),
   };
-  if (problems.length > 0) return refused(problems);
+  if (problems.length > 0) return loadFailure(problems);
 
   const digestInputs = [source?.text, sshConfigText, notifyProgram && programDigest(notifyProgram)];
   return {

@@ -1,10 +1,16 @@
 /** Reads the schedule of the checks from `poll`, and applies the `services` block, which changes it for single services. */
 import { COMMAND_LIMITS, isHttp } from '../model/checks/kinds.ts';
-import { CALM_INTERVAL_MS } from '../model/topology/check-schedule.ts';
-import { type CheckSpec, DOOR_SCHEDULE, type Door, type Service, type Topology } from '../model/topology.ts';
+import { STABLE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
+import {
+  type CheckSpec,
+  ENTRY_POINT_SCHEDULE,
+  type EntryPoint,
+  type Service,
+  type Topology,
+} from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
-import { checkAmong } from './topology/references.ts';
-import type { Report } from './topology/source.ts';
+import type { Report } from './topology/parse-yaml.ts';
+import { reportIfUnknown } from './topology/references.ts';
 import type { Config } from './types.ts';
 
 const DEFAULT_INTERVAL_MS = 2000;
@@ -46,15 +52,19 @@ export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report):
 });
 
 /** Reads the `users` block, and reports checks with an unknown node or a duplicate id. */
-export const readUsers = ({ users = [] }: ConfigFile, nodeNames: readonly string[], report: Report): Door[] =>
+export const readUserChecks = (
+  { users = [] }: ConfigFile,
+  nodeNames: readonly string[],
+  report: Report,
+): EntryPoint[] =>
   users.map(({ name, from, check }, index) => {
     const path = ['users', index];
     if ((check.kind === 'command' ? from : check.host) === undefined)
       report(path, 'does not say where the check runs', 'give a request "host:", a command "from: NODE"');
-    if (from !== undefined) checkAmong('node', from, nodeNames, [...path, 'from'], report);
+    if (from !== undefined) reportIfUnknown('node', from, nodeNames, [...path, 'from'], report);
     if (users.findIndex((other) => other.check.id === check.id) < index)
       report([...path, 'check', 'id'], `there are two checks ${check.id}`, 'give each its own id');
-    return { title: name, check: { ...DOOR_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
+    return { title: name, check: { ...ENTRY_POINT_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
 
 /** Metrics pages and member lists are expensive for a node, and rarely show a fault that other checks miss. */
@@ -70,8 +80,8 @@ const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): 
   const hasMainCheck = checks.some(
     (check) => !isCostly(check) && check.kind !== 'tcp' && check.intervalMs === undefined,
   );
-  if (!hasMainCheck || !checks.some(isCostly) || intervalMs >= CALM_INTERVAL_MS) return service;
-  const secondary = { intervalMs: CALM_INTERVAL_MS, isSecondary: true };
+  if (!hasMainCheck || !checks.some(isCostly) || intervalMs >= STABLE_INTERVAL_MS) return service;
+  const secondary = { intervalMs: STABLE_INTERVAL_MS, isSecondary: true };
   return {
     ...service,
     checks: checks.map((check) => (isCostly(check) ? { ...check, ...secondary } : check)),
@@ -79,7 +89,7 @@ const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): 
 };
 
 /** Applies the `services` block to the topology. `reportUnknown` is called for services that the topology lacks. */
-export const withThresholds = (
+export const applyServiceSettings = (
   topology: Topology,
   { services: serviceSettings = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
   defaults: Config['poll'],
@@ -88,7 +98,7 @@ export const withThresholds = (
 ): Topology => {
   const names = topology.services.map(({ name }) => name);
   const entries = Object.entries(serviceSettings);
-  for (const [name] of entries) checkAmong('service', name, names, ['services', name], reportUnknown);
+  for (const [name] of entries) reportIfUnknown('service', name, names, ['services', name], reportUnknown);
   const services = topology.services.map((service): Service => {
     const overrides = serviceSettings[service.name];
     if (overrides === undefined) return withSecondaryChecks(service, defaults);

@@ -8,7 +8,7 @@ import { tryRead } from '../lib/try-read.ts';
 import type { ServiceName } from '../model/topology.ts';
 import type { Credentials } from '../observe/checks/dial.ts';
 import type { PrometheusConfig, SeriesNames } from '../observe/prometheus/queries.ts';
-import type { NamedFiles } from './safe-file.ts';
+import type { SafeFileReader } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 
 /** A bundle of all public authorities has about 250 KiB. */
@@ -31,7 +31,7 @@ type Pem = { readonly [K in PemKind]?: string };
 export const readPemFiles = (
   files: { readonly [K in PemKind]?: string | undefined },
   path: readonly string[],
-  source: NamedFiles,
+  source: SafeFileReader,
 ): Pem => {
   const { report } = source;
   const read = (kind: PemKind): Pem => {
@@ -76,7 +76,7 @@ const CONNECTION_HEADERS = new Set([
 const readHeaders = (
   file: string | undefined,
   path: readonly string[],
-  { read, report }: NamedFiles,
+  { read, report }: SafeFileReader,
 ): Credentials['headers'] => {
   const remedy = 'name a readable file with "Name: value" lines';
   const text = file && read(file, path, { maxKib: HEADERS_MAX_KIB, isSecret: true, remedy });
@@ -99,7 +99,7 @@ const readHeaders = (
 /** Reads the files that the `services` block names. A service without any is not in the result. */
 export const readCredentials = (
   services: NonNullable<ConfigFile['services']>,
-  source: NamedFiles,
+  source: SafeFileReader,
 ): ReadonlyMap<ServiceName, Credentials> =>
   new Map(
     Object.entries(services).flatMap(([name, { headers: file, ca, cert, key }]) => {
@@ -112,12 +112,17 @@ export const readCredentials = (
   );
 
 /** The names that most Prometheus servers use. */
-export const USUAL_NAMES: SeriesNames = { select: '', job: 'node', node: 'instance', scrapeMs: 60_000 };
+export const DEFAULT_SERIES_NAMES: SeriesNames = {
+  select: '',
+  job: 'node',
+  node: 'instance',
+  scrapeMs: 60_000,
+};
 
 /** Reads the `prometheus` block and its files. */
 export const readPrometheus = (
   settings: NonNullable<ConfigFile['prometheus']>,
-  source: NamedFiles,
+  source: SafeFileReader,
 ): PrometheusConfig => {
   const { url, headers, ca, scrape, ...names } = settings;
   const path = ['prometheus'];
@@ -125,7 +130,7 @@ export const readPrometheus = (
     url: url.replace(/(?<!\/)\/+$/u, ''),
     headers: readHeaders(headers, [...path, 'headers'], source) ?? {},
     ...readPemFiles({ ca }, path, source),
-    ...USUAL_NAMES,
+    ...DEFAULT_SERIES_NAMES,
     ...names,
     ...(scrape === undefined ? {} : { scrapeMs: scrape }),
   };

@@ -9,7 +9,7 @@ import * as z from 'zod';
 import { tryRead } from '../lib/try-read.ts';
 import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
 import { type Environment, statePath } from './paths.ts';
-import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
+import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
 import type { Config } from './types.ts';
 
@@ -22,7 +22,7 @@ const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
 
 const readStoredIds = (file: string): ReadonlySet<string> => {
-  const content = readSafeText(file, NO_OTHERS);
+  const content = readSafeText(file, ONLY_SELF_AND_ROOT);
   const parsed = tryRead(() =>
     'text' in content ? z.array(z.string()).parse(JSON.parse(content.text)) : [],
   );
@@ -80,7 +80,7 @@ export const withIdentity = (
 };
 
 /** Saves the cluster's node ids, so that its id survives a change of nodes. Call it when storing data under that id. */
-export const keepIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
+export const saveClusterIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
   const file = `${directory}${NODES_SUFFIX}`;
   const storedIds = readStoredIds(file);
   // A run without a configuration file keeps the stored name, or a cluster of another name could take over the id.

@@ -2,22 +2,22 @@
 
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
+import type { Problem } from '../model/config-problem.ts';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
-import { nodesTagged, THIS_HOST, tagInWord, tagText } from '../model/inventory.ts';
+import { allTagArguments, nodesTagged, parseTagArgument, THIS_HOST } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
-import type { Problem } from '../model/problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
-import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
 import { systemdName } from '../model/topology/service-units.ts';
+import { servicesSharingUnit, sharedUnitOf } from '../model/topology/shared-unit-names.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import { readAnsible } from './ansible.ts';
 import type { Environment } from './paths.ts';
-import { expandList, NodesFault } from './ranges.ts';
+import { expandList, NodeListError } from './ranges.ts';
 import { isNodeName, isUserName } from './scalars.ts';
 import type { NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';
-import { checkAmong, within } from './topology/references.ts';
-import type { Refused, Report } from './topology/source.ts';
+import type { LoadFailure, Report } from './topology/parse-yaml.ts';
+import { reportIfUnknown, reportUnder } from './topology/references.ts';
 
 type NodeDefaults = {
   readonly topology: Topology;
@@ -47,14 +47,17 @@ const nodeOf = ({ topology, serverName, via: defaultVia }: NodeDefaults, entry: 
 };
 
 /** Describes each pair of services that share a unit, and so cannot share a node. `names` defaults to all services. */
-export const sameUnits = (topology: Topology, names?: readonly ServiceName[]): readonly string[] => {
-  const servicesSharingUnits = servicesAlike(topology);
+export const sharedUnitConflicts = (
+  topology: Topology,
+  names?: readonly ServiceName[],
+): readonly string[] => {
+  const servicesSharingUnits = servicesSharingUnit(topology);
   const services = topology.services.filter(
     ({ name }) => names?.includes(name) !== false && servicesSharingUnits.has(name),
   );
   return services.flatMap((service, index) =>
     services.slice(index + 1).flatMap((other) => {
-      const unit = unitInBoth(service, other);
+      const unit = sharedUnitOf(service, other);
       return unit === undefined ? [] : [`${service.name} and ${other.name} are both ${systemdName(unit)}`];
     }),
   );
@@ -74,15 +77,15 @@ export const buildInventory = (
   const ports = [...new Set(portUsers.map(({ port }) => String(port)))];
   const seenNames = new Set<NodeName>();
   for (const [index, entry] of entries.entries()) {
-    const report = within(source.report, 'nodes', index);
+    const report = reportUnder(source.report, 'nodes', index);
     if (seenNames.has(entry.name))
       report(['name'], `node ${entry.name} is listed twice`, 'remove or rename one of them');
     seenNames.add(entry.name);
     if (entry.address === undefined && !isAddress(entry.name))
       report(['name'], `"${entry.name}" is not a valid address`, 'add "address:" to this node');
     for (const [serviceIndex, service] of entry.services?.entries() ?? [])
-      checkAmong('service', service, services, ['services', serviceIndex], report);
-    for (const text of sameUnits(topology, entry.services))
+      reportIfUnknown('service', service, services, ['services', serviceIndex], report);
+    for (const text of sharedUnitConflicts(topology, entry.services))
       report(
         [entry.services === undefined ? 'name' : 'services'],
         `${text}, so ${entry.name} cannot run both`,
@@ -118,17 +121,17 @@ const flagProblem = (message: string, remedy: string): Problem => ({
 
 /** Validates one item of `--nodes`, which is a node's name, an address or `@tag`. */
 const selectorProblems = (selector: string, inventory: Inventory, topology: Topology): readonly Problem[] => {
-  const tag = tagInWord(selector);
+  const tag = parseTagArgument(selector);
   if (tag !== undefined) {
     return nodesTagged(inventory, tag).length > 0
       ? []
-      : [flagProblem(`no node has the tag "${tag}"`, suggestName(selector, tagText(inventory)))];
+      : [flagProblem(`no node has the tag "${tag}"`, suggestName(selector, allTagArguments(inventory)))];
   }
   if (inventory.nodes.some((node) => node.name === selector)) return [];
   if (isIP(selector) === 0 && !(isNodeName(selector) && isAddress(selector)))
     return [flagProblem(`"${selector}" is neither a host name nor an IP address`, 'write --nodes a,b,c')];
   // A node without an entry is assumed to run all services.
-  const [conflict] = sameUnits(topology);
+  const [conflict] = sharedUnitConflicts(topology);
   const remedy = `add ${selector} to "nodes:" in the configuration, with its "services:"`;
   return conflict === undefined
     ? []
@@ -139,11 +142,11 @@ const selectorProblems = (selector: string, inventory: Inventory, topology: Topo
  * The nodes of `--nodes a,@storage,ops@c`, in that order. Nodes in the configuration keep their settings; others are known
  * by name alone.
  */
-export const inventoryOfFlag = (
-  source: NodeDefaults & { readonly inventory: Inventory; readonly words: readonly string[] },
-): { readonly ok: true; readonly inventory: Inventory } | Refused => {
+export const selectInventoryNodes = (
+  source: NodeDefaults & { readonly inventory: Inventory; readonly selectors: readonly string[] },
+): { readonly ok: true; readonly inventory: Inventory } | LoadFailure => {
   const { inventory } = source;
-  const logins = source.words.map(splitUser);
+  const logins = source.selectors.map(splitUser);
   const selectors = logins.map(({ name }) => name);
   const problems = selectors.flatMap((selector, index) => {
     if (selector === '') return [flagProblem('a name is empty', 'write --nodes a,b,c')];
@@ -154,7 +157,7 @@ export const inventoryOfFlag = (
   if (problems.length > 0) return { ok: false, problems };
   const users = new Map<NodeName, string | undefined>();
   for (const { name: selector, user } of logins) {
-    const tag = tagInWord(selector);
+    const tag = parseTagArgument(selector);
     for (const name of tag === undefined ? [selector] : nodesTagged(inventory, tag))
       users.set(name, user ?? users.get(name));
   }
@@ -173,9 +176,9 @@ export type NodeFlags = {
   readonly hostName?: string;
 };
 
-export type NamedNodes = {
+export type NodeFlagSelection = {
   /** The nodes and tags to watch; undefined if the flags name none. */
-  readonly words?: readonly string[];
+  readonly selectors?: readonly string[];
   /** The settings that the flags give to nodes, besides their names. */
   readonly entries: readonly NodeEntry[];
   /** The files and folders of the Ansible inventory. `notes` describe the parts that were skipped. */
@@ -184,11 +187,11 @@ export type NamedNodes = {
 };
 
 /** The nodes that the command line names: by `--nodes`, by `--inventory`, or this host. */
-export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Problem => {
+export const nodesFromFlags = (options: NodeFlags & Environment): NodeFlagSelection | Problem => {
   const { nodes, inventoryFile, hostName = '', cwd } = options;
   const file = inventoryFile === undefined ? undefined : resolve(cwd, inventoryFile);
   let source = '--nodes';
-  const problemOf = ({ file = source, line, message, remedy }: NodesFault): Problem => {
+  const problemOf = ({ file = source, line, message, remedy }: NodeListError): Problem => {
     return { file, ...(line && { line }), path: '', message: sanitiseLine(message, 300), remedy };
   };
   try {
@@ -207,19 +210,21 @@ export const namedNodes = (options: NodeFlags & Environment): NamedNodes | Probl
     };
     const selectors = flagSelectors?.map((selector) => (selector === THIS_HOST ? thisHost.name : selector));
     return {
-      words: selectors ?? (file === undefined ? undefined : ansibleEntries.map(({ name }) => name)),
-      entries: flagSelectors?.includes(THIS_HOST) ? withEntries(ansibleEntries, [thisHost]) : ansibleEntries,
+      selectors: selectors ?? (file === undefined ? undefined : ansibleEntries.map(({ name }) => name)),
+      entries: flagSelectors?.includes(THIS_HOST)
+        ? mergeNodeEntries(ansibleEntries, [thisHost])
+        : ansibleEntries,
       files,
       notes: notes?.map(problemOf),
     };
   } catch (error) {
-    if (!(error instanceof NodesFault)) throw error;
+    if (!(error instanceof NodeListError)) throw error;
     return problemOf(error);
   }
 };
 
 /** Adds `additions` to the entries. A node in both keeps its `entries` settings, and has the tags of both. */
-export const withEntries = (
+export const mergeNodeEntries = (
   entries: readonly NodeEntry[],
   additions: readonly NodeEntry[],
 ): readonly NodeEntry[] => {

@@ -1,15 +1,15 @@
 /** Reads two blocks of the configuration: `keys` rebinds built-in commands, and `commands` defines custom ones. */
 
-import { type OwnCommand, REBOOT } from '../model/actions/own-command.ts';
+import { type CustomCommand, REBOOT } from '../model/actions/custom-command.ts';
+import { customCommandKey } from '../state/custom-commands.ts';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { readChord } from '../state/keys/chords.ts';
 import { keyFaults, remappable } from '../state/keys/remap.ts';
-import { ownBinding } from '../state/keys/tables/own.ts';
-import { ownKey } from '../state/own-commands.ts';
+import { customCommandBinding } from '../state/keys/tables/custom-commands.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
-import { checkAmong } from './topology/references.ts';
-import type { Report } from './topology/source.ts';
+import type { Report } from './topology/parse-yaml.ts';
+import { reportIfUnknown } from './topology/references.ts';
 import type { Config } from './types.ts';
 
 const COMMANDS = remappable(BINDINGS);
@@ -39,9 +39,10 @@ const addCustomKeys = (
 ) => {
   const customKeyPaths = new Map<string, readonly (string | number)[]>();
   for (const [index, { name, key }] of commands.entries()) {
-    const [parsed, path] = [readChord(String(key)), ['commands', index, 'key']];
-    customKeyPaths.set(ownKey(name), path);
-    if (parsed.ok) keys.set(ownKey(name), [parsed.chord]);
+    const parsed = readChord(String(key));
+    const path = ['commands', index, 'key'];
+    customKeyPaths.set(customCommandKey(name), path);
+    if (parsed.ok) keys.set(customCommandKey(name), [parsed.chord]);
     else report(path, `"${key}" ${parsed.message}`, key === '' ? QUOTE_REMEDY : parsed.remedy);
   }
   return customKeyPaths;
@@ -50,7 +51,7 @@ const addCustomKeys = (
 /** Returns the keys of each command. Reports invalid keys, keys that cannot be assigned and conflicts. */
 export const readKeys = (
   { keys: keySettings = {}, commands = [] }: ConfigFile,
-  customCommands: readonly OwnCommand[],
+  customCommands: readonly CustomCommand[],
   report: Report,
 ): Config['ui']['keys'] => {
   const keys = new Map<string, readonly string[]>();
@@ -70,7 +71,7 @@ export const readKeys = (
     keys.set(command, chords);
   }
   const customKeyPaths = addCustomKeys(keys, commands, report);
-  const bindings = [...BINDINGS, ...customCommands.map(ownBinding)].filter(
+  const bindings = [...BINDINGS, ...customCommands.map(customCommandBinding)].filter(
     ({ command }) => !invalidCommands.has(command),
   );
   const validKeys = new Map([...keys].filter(([command]) => !invalidCommands.has(command)));
@@ -89,14 +90,14 @@ export const readCommands = (
   entries: NonNullable<ConfigFile['commands']>,
   serviceNames: readonly string[] | undefined,
   report: Report,
-): readonly OwnCommand[] =>
+): readonly CustomCommand[] =>
   entries.map(({ name, run, changes, services = [], oneNode = false, reboots = false, timeout }, index) => {
     const path = ['commands', index];
     if (entries.findIndex((other) => other.name === name) < index)
       report([...path, 'name'], `there are two commands ${name}`, 'give each its own name');
     for (const [serviceIndex, service] of services.entries())
       if (serviceNames !== undefined)
-        checkAmong('service', service, serviceNames, [...path, 'services', serviceIndex], report);
+        reportIfUnknown('service', service, serviceNames, [...path, 'services', serviceIndex], report);
     if (reboots && (!changes || services.length > 0))
       report([...path, 'reboots'], 'a reboot changes the whole node', 'write changes: true, and no services');
     const defaultMs = changes ? CHANGE_TIMEOUT_MS : READ_TIMEOUT_MS;

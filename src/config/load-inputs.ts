@@ -6,7 +6,7 @@ import type { NodeFlags } from './inventory.ts';
 import type { Environment } from './paths.ts';
 import type { SafeText } from './safe-file.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
-import type { Parsed } from './topology/source.ts';
+import type { Parsed } from './topology/parse-yaml.ts';
 import type { Config } from './types.ts';
 
 export type LoadOptions = Environment &

@@ -1,11 +1,11 @@
 /** Finds, reads and checks the configuration, and combines file, flags and defaults. Never throws. */
 
 import { dirname } from 'node:path';
+import type { Problem } from '../model/config-problem.ts';
 import { THIS_HOST } from '../model/inventory.ts';
-import type { Problem } from '../model/problem.ts';
 import type { AssembledConfig } from './assemble.ts';
 import { assembleConfig } from './assemble.ts';
-import { namedNodes } from './inventory.ts';
+import { nodesFromFlags } from './inventory.ts';
 import type { ChosenTopology, ConfigSource, LoadOptions, ParsedConfigFile } from './load-inputs.ts';
 import {
   BUILTIN_TOPOLOGY_NAME,
@@ -14,16 +14,16 @@ import {
   pathResolver,
 } from './load-inputs.ts';
 import { candidateFiles, knownFolders, requestedFile } from './paths.ts';
-import { NO_OTHERS, namedFiles, readSafeText } from './safe-file.ts';
+import { createSafeFileReader, ONLY_SELF_AND_ROOT, readSafeText } from './safe-file.ts';
 import { configSchema } from './schema.ts';
 import { builtinTopology } from './topology/builtin.ts';
-import { learnSoftware } from './topology/known.ts';
+import { loadCustomSoftware } from './topology/known-software.ts';
 import { loadTopology } from './topology/load.ts';
-import { parseYaml, type Refused, refused } from './topology/source.ts';
+import { type LoadFailure, loadFailure, parseYaml } from './topology/parse-yaml.ts';
 import { trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
-export type LoadedConfig = { readonly ok: true; readonly config: Config } | Refused;
+export type LoadedConfig = { readonly ok: true; readonly config: Config } | LoadFailure;
 
 /** Returns the configuration, or everything that is wrong with it. */
 export const loadConfig = (options: LoadOptions): AssembledConfig => {
@@ -31,13 +31,13 @@ export const loadConfig = (options: LoadOptions): AssembledConfig => {
   if (!search.ok) return search;
   const { file } = search;
   const hasNoNodeSource = (file ?? options.nodes ?? options.inventoryFile) === undefined;
-  const selection = namedNodes(hasNoNodeSource ? { ...options, nodes: THIS_HOST } : options);
+  const selection = nodesFromFlags(hasNoNodeSource ? { ...options, nodes: THIS_HOST } : options);
   if ('message' in selection) return { ok: false, problems: [selection] };
 
   const parsed =
     file === undefined ? undefined : parseYaml({ ...file, file: file.path, schema: configSchema });
   if (parsed?.ok === false) return parsed;
-  const softwareProblems = learnSoftware(knownFolders(options));
+  const softwareProblems = loadCustomSoftware(knownFolders(options));
   if (softwareProblems.length > 0) return { ok: false, problems: softwareProblems };
 
   // A topology that was written since the discovery replaces the discovered one.
@@ -49,28 +49,30 @@ export const loadConfig = (options: LoadOptions): AssembledConfig => {
   if (!topology.ok) return topology;
   const loaded = assembleConfig(effectiveOptions, selection, topology, parsed, file);
   if (!loaded.ok || parsed === undefined || !file?.needsTrust) return loaded;
-  const { powers } = loaded.trust;
-  const state = powers.length === 0 ? 'trusted' : trustState(file.path, loaded.trust, options);
+  const { riskySettings } = loaded.trust;
+  const state = riskySettings.length === 0 ? 'trusted' : trustState(file.path, loaded.trust, options);
   if (state === 'trusted') return loaded;
   const reason = state === 'new' ? 'is not trusted yet' : 'has changed since it was trusted';
   const remedy = 'read it and the files that it names; if you trust them: plasmatop trust';
-  const problems = powers.map(({ at, does: effect }) =>
+  const problems = riskySettings.map(({ at, does: effect }) =>
     parsed.problemAt(at, `${effect}, but this configuration of the current folder ${reason}`, remedy),
   );
-  return refused(problems);
+  return loadFailure(problems);
 };
 
-const refusal = (message: string, remedy: string, file?: string): Refused =>
-  refused([{ file, path: '', message, remedy }]);
+const refusal = (message: string, remedy: string, file?: string): LoadFailure =>
+  loadFailure([{ file, path: '', message, remedy }]);
 
-const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: ConfigSource } | Refused => {
+const findFile = (
+  options: LoadOptions,
+): { readonly ok: true; readonly file?: ConfigSource } | LoadFailure => {
   const requestedPath = requestedFile(options.file, options);
   const fixedPath = requestedPath ?? options.found;
   const [currentFolderPath = '', ...standardPaths] = candidateFiles(options);
   const candidates = fixedPath === undefined ? [currentFolderPath, ...standardPaths] : [fixedPath];
   for (const path of candidates) {
     // A configuration can run programs. So one of another user is used only if it was named explicitly.
-    const content = readSafeText(path, requestedPath === undefined ? NO_OTHERS : 'any');
+    const content = readSafeText(path, requestedPath === undefined ? ONLY_SELF_AND_ROOT : 'any');
     if ('text' in content) {
       const needsTrust = requestedPath === undefined && !standardPaths.includes(path) && !options.isTrusting;
       return { ok: true, file: { ...content, path, needsTrust } };
@@ -101,7 +103,7 @@ const chooseTopology = (
   options: LoadOptions,
   parsed: ParsedConfigFile | undefined,
   file: ConfigSource | undefined,
-): (ChosenTopology & { readonly ok: true }) | Refused => {
+): (ChosenTopology & { readonly ok: true }) | LoadFailure => {
   const flag = options.topologyFile;
   const setting = parsed?.value.topology;
   const nameOrPath = flag ?? setting ?? BUILTIN_TOPOLOGY_NAME;
@@ -111,14 +113,18 @@ const chooseTopology = (
   const problems: Problem[] = [];
   const isFromConfigFile = flag === undefined && file !== undefined && parsed !== undefined;
   const resolvePath = pathResolver(isFromConfigFile ? dirname(file.path) : options.cwd, options.home);
-  const files = namedFiles(resolvePath, isFromConfigFile ? file.owners : 'any', (at, detail, remedy) => {
-    const message = `topology ${detail}`;
-    problems.push(
-      isFromConfigFile
-        ? parsed.problemAt(at, message, remedy)
-        : { file: '--topology', path: '', message, remedy },
-    );
-  });
+  const files = createSafeFileReader(
+    resolvePath,
+    isFromConfigFile ? file.owners : 'any',
+    (at, detail, remedy) => {
+      const message = `topology ${detail}`;
+      problems.push(
+        isFromConfigFile
+          ? parsed.problemAt(at, message, remedy)
+          : { file: '--topology', path: '', message, remedy },
+      );
+    },
+  );
   const remedy = `write ${BUILTIN_TOPOLOGY_NAME} for the built-in one, or the path of a topology file`;
   const text = files.read(nameOrPath, ['topology'], { remedy });
   if (text === undefined) return { ok: false, problems };

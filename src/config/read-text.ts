@@ -9,23 +9,23 @@ const MAX_KIB = 256;
 export const SSH_CONFIG_MAX_KIB = 16 * 1024;
 
 /** `reason`: "no such file", "permission denied". */
-export type Unread = { readonly reason: string };
+export type FileReadFailure = { readonly reason: string };
 
-const failureFromStats = (stats: Stats, maxKib: number): Unread | undefined => {
+const failureFromStats = (stats: Stats, maxKib: number): FileReadFailure | undefined => {
   if (stats.isDirectory()) return { reason: 'it is a directory' };
   // Reading a pipe or a device may never end, and signals are not handled meanwhile.
   if (!stats.isFile()) return { reason: 'it is not a regular file' };
   return stats.size > maxKib * 1024 ? { reason: `it is larger than ${maxKib} KiB` } : undefined;
 };
 
-const failureFromError = (error: unknown): Unread => {
+const failureFromError = (error: unknown): FileReadFailure => {
   if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return { reason: 'no such file' };
   if (['EACCES', 'EPERM'].includes(codeOf(error))) return { reason: 'permission denied' };
   return { reason: error instanceof Error ? error.message : 'it cannot be read' };
 };
 
 /** Returns why the file cannot be read, based on stat alone, because opening a device may have side effects. */
-export const lookAt = (path: string, maxKib = MAX_KIB): Unread | undefined => {
+export const checkReadable = (path: string, maxKib = MAX_KIB): FileReadFailure | undefined => {
   try {
     return failureFromStats(statSync(path), maxKib);
   } catch (error) {
@@ -37,8 +37,8 @@ export const lookAt = (path: string, maxKib = MAX_KIB): Unread | undefined => {
 export const readText = (
   path: string,
   maxKib = MAX_KIB,
-): { readonly text: string; readonly stats: Stats } | Unread => {
-  const statFailure = lookAt(path, maxKib);
+): { readonly text: string; readonly stats: Stats } | FileReadFailure => {
+  const statFailure = checkReadable(path, maxKib);
   if (statFailure !== undefined) return statFailure;
   let handle: number | undefined;
   try {

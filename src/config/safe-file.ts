@@ -15,8 +15,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { lookAt, readText, type Unread } from './read-text.ts';
-import type { Report } from './topology/source.ts';
+import { checkReadable, type FileReadFailure, readText } from './read-text.ts';
+import type { Report } from './topology/parse-yaml.ts';
 
 /** `remedy` is absent if the file has the wrong owner, because the fix then depends on the kind of file. */
 type PermissionProblem = { readonly fault: string; readonly remedy?: string };
@@ -25,9 +25,9 @@ type PermissionProblem = { readonly fault: string; readonly remedy?: string };
 type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
 
 /** Who is trusted besides the operator and root. `any`: the operator has named the file. */
-export type Owners = Accounts | 'any';
+export type TrustedOwners = Accounts | 'any';
 
-export const NO_OTHERS: Owners = { users: new Set(), groups: new Set() };
+export const ONLY_SELF_AND_ROOT: TrustedOwners = { users: new Set(), groups: new Set() };
 
 const WORLD_WRITABLE = 0o002;
 const GROUP_WRITABLE = 0o020;
@@ -38,7 +38,7 @@ const STICKY = 0o1000;
 const MAX_LINKS = 40;
 
 /** In a user namespace root has another number: that of the owner of `/`. */
-const isTrustedOwner = (uid: number, owners: Owners): boolean =>
+const isTrustedOwner = (uid: number, owners: TrustedOwners): boolean =>
   owners === 'any' ||
   uid === 0 ||
   uid === process.getuid?.() ||
@@ -49,7 +49,7 @@ const writeAccessProblem = (
   stats: Stats,
   path: string,
   name: string,
-  owners: Owners,
+  owners: TrustedOwners,
 ): PermissionProblem | undefined => {
   const { mode, gid } = stats;
   if ((mode & WORLD_WRITABLE) !== 0)
@@ -68,7 +68,11 @@ const componentLabel = (stats: Stats, path: string): string => {
   return stats.isSymbolicLink() ? `the link ${path}` : 'it';
 };
 
-const componentProblem = (stats: Stats, path: string, owners: Owners): PermissionProblem | undefined => {
+const componentProblem = (
+  stats: Stats,
+  path: string,
+  owners: TrustedOwners,
+): PermissionProblem | undefined => {
   const name = componentLabel(stats, path);
   if (!isTrustedOwner(stats.uid, owners))
     return { fault: `${name} belongs to another user (uid ${stats.uid})` };
@@ -81,7 +85,7 @@ const componentProblem = (stats: Stats, path: string, owners: Owners): Permissio
  * Resolves an absolute path as the kernel does, starting at `/`, so that a checked component cannot be replaced later.
  * Returns the owners of the components. A missing file is safe if no other account can create it.
  */
-const walkPath = (path: string, owners: Owners): PermissionProblem | { readonly owners: Accounts } => {
+const walkPath = (path: string, owners: TrustedOwners): PermissionProblem | { readonly owners: Accounts } => {
   const accounts = { users: new Set<number>(), groups: new Set<number>() };
   const components = path.split('/');
   let folder = '/';
@@ -112,7 +116,10 @@ const walkPath = (path: string, owners: Owners): PermissionProblem | { readonly 
 };
 
 /** Like `walkPath`, but never throws. */
-const checkPath = (path: string, owners: Owners): PermissionProblem | { readonly owners: Accounts } => {
+const checkPath = (
+  path: string,
+  owners: TrustedOwners,
+): PermissionProblem | { readonly owners: Accounts } => {
   try {
     return walkPath(path, owners);
   } catch (error) {
@@ -132,10 +139,10 @@ export type SafeText = {
 /** Reads the file at an absolute path. Never throws. */
 export const readSafeText = (
   path: string,
-  owners: Owners,
+  owners: TrustedOwners,
   maxKib?: number,
-): SafeText | Unread | PermissionProblem => {
-  const pathCheck = lookAt(path, maxKib) ?? checkPath(path, owners);
+): SafeText | FileReadFailure | PermissionProblem => {
+  const pathCheck = checkReadable(path, maxKib) ?? checkPath(path, owners);
   if (!('owners' in pathCheck)) return pathCheck;
   const content = readText(path, maxKib);
   if ('reason' in content) return content;
@@ -156,12 +163,12 @@ type FileRequirements = {
 };
 
 /** In these methods, `file` is a path as written in the configuration, and `at` is the path of its key. */
-export type NamedFiles = ReturnType<typeof namedFiles>;
+export type SafeFileReader = ReturnType<typeof createSafeFileReader>;
 
 /** The first uid of human accounts (UID_MIN in login.defs). Lower uids are service accounts. */
 const FIRST_HUMAN_UID = 1000;
 
-const withServiceAccounts = (owners: Owners): Owners =>
+const withServiceAccounts = (owners: TrustedOwners): TrustedOwners =>
   owners === 'any'
     ? owners
     : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_HUMAN_UID }).keys())) };
@@ -172,7 +179,11 @@ const COPY_REMEDY = 'if you trust it, copy it to a folder of your own';
  * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
  * has these `owners`.
  */
-export const namedFiles = (resolvePath: (path: string) => string, owners: Owners, report: Report) => {
+export const createSafeFileReader = (
+  resolvePath: (path: string) => string,
+  owners: TrustedOwners,
+  report: Report,
+) => {
   const paths: string[] = [];
   const refuse = (
     file: string,

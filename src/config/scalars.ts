@@ -5,7 +5,7 @@ import { BINDINGS } from '../state/keys/bindings.ts';
 import { remappable } from '../state/keys/remap.ts';
 import { lineSchema, portSchema } from './topology/fields.ts';
 import { isAddress } from './topology/names.ts';
-import { checkedText, withRemedy } from './topology/source.ts';
+import { checkedText, withRemedy } from './topology/parse-yaml.ts';
 
 const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,252}$/u;
 const USER_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,63}$/u;

@@ -21,9 +21,9 @@ import {
   urlSchema,
   userSchema,
 } from './scalars.ts';
-import { durationSchema, lineSchema, orWord, shortNameSchema } from './topology/fields.ts';
+import { durationSchema, lineSchema, shortNameSchema, withShorthand } from './topology/fields.ts';
+import { strict, withRemedy } from './topology/parse-yaml.ts';
 import { checkSchema } from './topology/schema.ts';
-import { strict, withRemedy } from './topology/source.ts';
 
 type Docs = {
   /** A default that the loader fills in, because it depends on other keys; a test compares the two. */
@@ -175,7 +175,7 @@ export const configSchema = strict({
   ),
   nodes: key(
     z
-      .array(orWord('name', nodeSchema))
+      .array(withShorthand('name', nodeSchema))
       .nonempty({ error: withRemedy('contains no node', 'list at least one node: - name: node01') }),
     'The nodes to watch. Each entry is a name, or a mapping with the settings of one node. A name alone is also used as the address and as the ssh destination. This setting is required, unless you use --nodes, --inventory or prometheus.',
     { examples: [['node01', 'node02', 'node03']] },
@@ -280,7 +280,7 @@ export const configSchema = strict({
         'true: run actions with sudo -n systemctl. false: run systemctl as the ssh account.',
         true,
       ),
-      sudoAsks: setting(
+      sudoNeedsPassword: setting(
         z.boolean(),
         'Set this to true if sudo on the nodes asks for a password. The console then prompts you before the first action, and keeps the password in memory.',
         false,

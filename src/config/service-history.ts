@@ -7,15 +7,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { tryRead } from '../lib/try-read.ts';
 import type { ClusterHealth } from '../model/cluster.ts';
 import { type ServiceHistory, serviceHistorySchema } from '../model/service-history.ts';
-import { keepIdentity } from './identity.ts';
-import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
+import { saveClusterIdentity } from './identity.ts';
+import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from './safe-file.ts';
 import type { Config } from './types.ts';
 
 const MAX_KIB = 16 * 1024;
 
 /** Reads the saved history of the cluster's services. Never throws. */
 export const readServiceHistory = ({ record }: Pick<Config, 'record'>): readonly ServiceHistory[] => {
-  const content = readSafeText(record.historyFile, NO_OTHERS, MAX_KIB);
+  const content = readSafeText(record.historyFile, ONLY_SELF_AND_ROOT, MAX_KIB);
   if (!('text' in content)) return [];
   const parsed = tryRead(() => serviceHistorySchema.array().parse(JSON.parse(content.text)));
   return parsed.ok ? parsed.value : [];
@@ -44,6 +44,6 @@ export const saveServiceHistory = (
   const byName = new Map(saved.map((one) => [one.name, one]));
   for (const change of changes) byName.set(change.name, { ...byName.get(change.name), ...change });
   if (isDeepStrictEqual(saved, [...byName.values()])) return;
-  keepIdentity(config);
+  saveClusterIdentity(config);
   saveState(config.record.historyFile, [...byName.values()]);
 };

@@ -6,20 +6,20 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryRead } from '../lib/try-read.ts';
-import { kindOf } from '../model/checks/kinds.ts';
+import { checkKindOf } from '../model/checks/kinds.ts';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { CheckSpec, Service, Topology } from '../model/topology.ts';
 import { type Environment, statePath } from './paths.ts';
-import { NO_OTHERS, readSafeText } from './safe-file.ts';
+import { ONLY_SELF_AND_ROOT, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
-import { shippedSoftware } from './topology/known.ts';
+import { shippedSoftware } from './topology/known-software.ts';
 import { checkSchema } from './topology/schema.ts';
 
 /** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
-export type Power = { readonly at: readonly string[]; readonly does: string };
+export type RiskySetting = { readonly at: readonly string[]; readonly does: string };
 
 export type Trust = {
-  readonly powers: readonly Power[];
+  readonly riskySettings: readonly RiskySetting[];
   /** Changes with the configuration, and with whatever it runs or sends. */
   readonly digest: string;
 };
@@ -72,18 +72,19 @@ type Settings = { readonly value: ConfigFile; readonly written: unknown };
 const findRiskySettings = (
   { value, written }: Settings,
   topologyServices: readonly Service[] = [],
-): readonly Power[] => {
+): readonly RiskySetting[] => {
   const { ssh, notify, audit, recordHours, tls, prometheus, services = {}, commands = [] } = value;
   /** Returns an entry if the setting has a value, which replaces `%` in the description. */
   const riskIfSet = (
     at: readonly string[],
     value: string | undefined,
     description: string,
-  ): readonly Power[] =>
+  ): readonly RiskySetting[] =>
     value === undefined || value === ''
       ? []
       : [{ at, does: description.replace('%', () => JSON.stringify(value)) }];
-  const [sendsHeaders, usesKey] = ['sends the headers in %', 'logs in with the key %'];
+  const sendsHeaders = 'sends the headers in %';
+  const usesKey = 'logs in with the key %';
   const nodeSshOptions = value.nodes?.flatMap((node) => node.sshOptions ?? []);
   const sshConfig = ssh.config === '/dev/null' ? undefined : ssh.config;
   return [
@@ -93,7 +94,11 @@ const findRiskySettings = (
     ...riskIfSet(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
     ...commands.flatMap(({ run }) => riskIfSet(['commands'], remoteCommand(run), 'runs % on the nodes')),
     ...(value.users ?? []).flatMap(({ check }) =>
-      riskIfSet(['users'], kindOf(check).request(check, check.host ?? '', check.port), 'runs % repeatedly'),
+      riskIfSet(
+        ['users'],
+        checkKindOf(check).request(check, check.host ?? '', check.port),
+        'runs % repeatedly',
+      ),
     ),
     ...riskIfSet(['audit', 'file'], audit.file, 'writes to %'),
     // Older hours are deleted, also those of another cluster on the same nodes. 0 records nothing, and deletes nothing.
@@ -121,8 +126,8 @@ export const trustNeeded = (
   topology: Topology | undefined,
   texts: readonly (string | undefined)[],
 ): Trust => {
-  const powers = findRiskySettings(settings, topology?.services);
-  return { powers, digest: sha256(JSON.stringify([texts, powers])) };
+  const riskySettings = findRiskySettings(settings, topology?.services);
+  return { riskySettings, digest: sha256(JSON.stringify([texts, riskySettings])) };
 };
 
 /** A copy in another folder is not trusted: its relative paths mean other files. */
@@ -137,7 +142,7 @@ export const trustState = (
   trust: Trust,
   environment: Environment,
 ): 'trusted' | 'changed' | 'new' => {
-  const record = readSafeText(recordPath(file, environment), NO_OTHERS);
+  const record = readSafeText(recordPath(file, environment), ONLY_SELF_AND_ROOT);
   if (!('text' in record)) return 'new';
   return record.text === recordText(file, trust) ? 'trusted' : 'changed';
 };
@@ -148,12 +153,12 @@ export const recordTrust = (file: string, trust: Trust, environment: Environment
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     // Nothing is written through a link of another account.
-    const oldRecord = readSafeText(path, NO_OTHERS);
+    const oldRecord = readSafeText(path, ONLY_SELF_AND_ROOT);
     if ('fault' in oldRecord) return `${path} is not used: ${oldRecord.fault}`;
     writeFileSync(path, recordText(file, trust), { mode: 0o600, flag: 'text' in oldRecord ? 'w' : 'wx' });
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
-  const newRecord = readSafeText(path, NO_OTHERS);
+  const newRecord = readSafeText(path, ONLY_SELF_AND_ROOT);
   return 'fault' in newRecord ? `${path} is not used: ${newRecord.fault}` : undefined;
 };

@@ -1,10 +1,10 @@
 /** The configuration that the program runs with: file, flags and defaults combined. Times are in ms. */
 
-import type { OwnCommand } from '../model/actions/own-command.ts';
+import type { CustomCommand } from '../model/actions/custom-command.ts';
 import type { ThemeName } from '../model/appearance.ts';
 import type { CheckSchedule } from '../model/cluster.ts';
+import type { Problem } from '../model/config-problem.ts';
 import type { Inventory } from '../model/inventory.ts';
-import type { Problem } from '../model/problem.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { Credentials, ProbeTls } from '../observe/checks/dial.ts';
 import type { PrometheusConfig } from '../observe/prometheus/queries.ts';
@@ -44,7 +44,7 @@ export type Config = {
   readonly ignoredUnits: readonly string[];
   readonly inventory: Inventory;
   /** The nodes as written in the file, without the defaults for all nodes. */
-  readonly writtenNodes?: readonly NodeEntry[];
+  readonly configuredNodeEntries?: readonly NodeEntry[];
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
   readonly prometheus?: PrometheusConfig;
@@ -74,7 +74,7 @@ export type Config = {
   readonly readOnly: boolean;
   readonly audit: Block<'audit', 'file', { file: string }>;
   /** The operator's own commands. Their keys are in `ui.keys`. */
-  readonly commands?: readonly OwnCommand[];
+  readonly commands?: readonly CustomCommand[];
   /** Set only by the demo: what to try in its scenario. */
   readonly hint?: string;
 };

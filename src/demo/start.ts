@@ -11,12 +11,12 @@ import type { NodeName } from '../model/inventory.ts';
 import type { Topology } from '../model/topology.ts';
 import { demoConfig, knownHosts, type NodeFiles, sshConfig } from './files.ts';
 import { dnsPort } from './servers/dns.ts';
+import { type Closable, freePorts } from './servers/free-ports.ts';
 import { httpsPorts } from './servers/https.ts';
 import { createPki, type Pki } from './servers/pki.ts';
-import type { PortServer } from './servers/port.ts';
-import { type Closable, freePorts } from './servers/ports.ts';
 import { Runner } from './servers/runner.ts';
 import { newSshKey, parsedKey, type Ssh2, SshNode } from './servers/ssh.ts';
+import type { PortServer } from './servers/tcp-port.ts';
 import { buildScenario, type ScenarioName, withRoutine } from './sim/scenarios.ts';
 import { World } from './sim/world.ts';
 
@@ -159,7 +159,7 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
     const sshConfigFile = await write('ssh_config', sshConfig(directory, nodes, CLIENT_KEY));
     const configFile = await write('plasmatop.yaml', demoConfig(directory, topology, nodes));
     runner.subscribe(() => {
-      for (const server of servers) server.reflect();
+      for (const server of servers) server.syncWithWorld();
     });
     runner.sync();
     await Promise.all(servers.map((server) => server.settled()));

@@ -6,22 +6,22 @@
  */
 import type { ClusterHealth, InstanceState, LevelState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { share, shareMap } from '../model/share.ts';
-import { type Placement, placesOf } from '../model/topology/placements.ts';
+import { reuseEqualEntries, reuseIfEqual } from '../model/structural-sharing.ts';
+import { type Placement, placementsOf } from '../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
-import type { JudgeInput, NodeContext } from './health/judge-input.ts';
-import type { JudgedInstance } from './health/judge-instance.ts';
-import { judgeInstanceUnits } from './health/judge-instance.ts';
-import { judgeServices } from './health/judge-services.ts';
-import { contextJudge, judgeNode } from './health/node-verdict.ts';
-import { isLagging } from './health/old-answers.ts';
+import type { EvaluatedInstance } from './health/evaluate-instance.ts';
+import { evaluateInstance } from './health/evaluate-instance.ts';
+import { evaluateServices } from './health/evaluate-services.ts';
+import type { EvaluationInput, NodeContext } from './health/evaluation-input.ts';
+import { evaluateNode, nodeContextEvaluator } from './health/node-verdict.ts';
+import { isLagging } from './health/outdated-responses.ts';
 import { countVerdicts, worst } from './health/rollup.ts';
 import { cacheFor, validUntilMs } from './health/verdict-cache.ts';
-import { judgeCapabilities } from './impact/capabilities.ts';
+import { evaluateCapabilities } from './impact/capabilities.ts';
 
 /** When the instance went down. A start attempt does not reset this time, so that a crash loop is one outage. */
 const downSince = (
-  { verdict }: JudgedInstance,
+  { verdict }: EvaluatedInstance,
   previousState: InstanceState | undefined,
   nowMs: number,
 ): number | undefined => {
@@ -34,20 +34,20 @@ const explanationOf = ({
   blockedBy,
   left,
   unmet,
-}: JudgedInstance): Pick<InstanceState, 'blockedBy' | 'left' | 'unmet'> => {
+}: EvaluatedInstance): Pick<InstanceState, 'blockedBy' | 'left' | 'unmet'> => {
   if (blockedBy) return { blockedBy };
   if (left) return { left };
   return unmet === undefined ? {} : { unmet };
 };
 
 /** Converts an evaluated instance to its published state. Returns the previous object if nothing has changed. */
-const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
+const toState = (instance: EvaluatedInstance, { previous, nowMs }: EvaluationInput): InstanceState => {
   const previousState = previous?.instances.get(instance.id);
   // The fields that only the evaluation uses are left out: some of them change at every poll.
   const {
     mayBeSymptom,
     hasTimeToStart,
-    brokenLinks,
+    disconnectedServices,
     raftSeenMs,
     mayBeSteppingDown,
     upMs,
@@ -58,7 +58,7 @@ const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): Ins
   const { blockedBy, left, unmet, ...publicFields } = state;
   const hasSameVerdict = previousState?.verdict === instance.verdict;
   const downSinceMs = downSince(instance, previousState, nowMs);
-  return share(previousState, {
+  return reuseIfEqual(previousState, {
     ...publicFields,
     ...explanationOf(instance),
     sinceMs: hasSameVerdict ? previousState.sinceMs : nowMs,
@@ -86,16 +86,19 @@ const evaluateLevels = (
   });
 
 /** The age of the oldest answer that is outdated because this process lags behind its polls, ms; usually undefined. */
-const oldestStaleMs = (instances: readonly InstanceState[], { options }: JudgeInput): number | undefined => {
+const oldestStaleMs = (
+  instances: readonly InstanceState[],
+  { options }: EvaluationInput,
+): number | undefined => {
   const stale = isLagging(options) ? instances.filter(({ reason }) => reason?.kind === 'stale') : [];
   return stale.length === 0 ? undefined : stale.reduce((maxMs, { ageMs = 0 }) => Math.max(maxMs, ageMs), 0);
 };
 
 /** Evaluates one instance on its own facts, and says until when the result may be cached. */
-const evaluateStandalone = (placement: Placement, nodeContext: NodeContext, input: JudgeInput) => {
+const evaluateStandalone = (placement: Placement, nodeContext: NodeContext, input: EvaluationInput) => {
   const { facts, options, nowMs, previous } = input;
   const { id, checks: checkIds, service, node } = placement;
-  const instance = judgeInstanceUnits({
+  const instance = evaluateInstance({
     id,
     checkIds,
     service,
@@ -106,7 +109,7 @@ const evaluateStandalone = (placement: Placement, nodeContext: NodeContext, inpu
     clock: facts.clocks.get(node) ?? [],
     options,
     nowMs,
-    before: previous?.instances.get(id),
+    previous: previous?.instances.get(id),
   });
   return { instance, untilMs: validUntilMs(instance, placement, input) };
 };
@@ -115,18 +118,18 @@ const nodeStateOf = (
   name: NodeName,
   instances: readonly InstanceState[],
   context: NodeContext,
-  { facts, previous, nowMs }: JudgeInput,
+  { facts, previous, nowMs }: EvaluationInput,
 ): NodeState => {
-  const evaluated = judgeNode(instances, context);
+  const evaluated = evaluateNode(instances, context);
   const previousState = previous?.nodes.get(name);
   const sinceMs = previousState?.verdict === evaluated.verdict ? previousState.sinceMs : nowMs;
   const { wokeMs, refusingSinceMs } = context;
-  const connection = facts.links.get(name) ?? { state: 'none' };
-  return { name, ...evaluated, wokeMs, refusingSinceMs, sinceMs, link: connection };
+  const connection = facts.connections.get(name) ?? { state: 'none' };
+  return { name, ...evaluated, wokeMs, refusingSinceMs, sinceMs, connection };
 };
 
 /** The age of the newest check result or systemd snapshot, ms; undefined before the first one. */
-const newestObservationAgeMs = ({ facts, nowMs }: JudgeInput): number | undefined => {
+const newestObservationAgeMs = ({ facts, nowMs }: EvaluationInput): number | undefined => {
   const observations = [
     ...[...facts.checks.values()].flatMap(({ last }) => last ?? []),
     ...facts.units.values(),
@@ -136,11 +139,11 @@ const newestObservationAgeMs = ({ facts, nowMs }: JudgeInput): number | undefine
 };
 
 /** The health as of `nowMs`. Never throws. Parts that equal those of the previous state are the same objects. */
-export const assessHealth = (input: JudgeInput): ClusterHealth => {
+export const assessHealth = (input: EvaluationInput): ClusterHealth => {
   const { topology, inventory, facts, nowMs, previous, options } = input;
-  const placements = placesOf(topology, inventory);
+  const placements = placementsOf(topology, inventory);
   const cache = cacheFor(input, placements);
-  const evaluateContext = contextJudge(input, placements);
+  const evaluateContext = nodeContextEvaluator(input, placements);
   const contexts = inventory.nodes.map((node, index) =>
     cache.context(node.name, index, () => evaluateContext(node, index)),
   );
@@ -148,11 +151,11 @@ export const assessHealth = (input: JudgeInput): ClusterHealth => {
   const contextAt = (nodeIndex: number) => contexts[nodeIndex] as NodeContext;
   const standalone = placements.all.map(
     (placement) =>
-      cache.standalone(placement, contextAt(placement.at)) ??
-      evaluateStandalone(placement, contextAt(placement.at), input),
+      cache.standalone(placement, contextAt(placement.nodeIndex)) ??
+      evaluateStandalone(placement, contextAt(placement.nodeIndex), input),
   );
 
-  const evaluatedServices = judgeServices(
+  const evaluatedServices = evaluateServices(
     input,
     placements,
     contexts,
@@ -169,12 +172,12 @@ export const assessHealth = (input: JudgeInput): ClusterHealth => {
     const nodeInstances = (placements.byNode[nodeIndex] ?? []).flatMap(({ index }) => instances[index] ?? []);
     return nodeStateOf(name, nodeInstances, context, input);
   });
-  const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
-  const services = shareMap(
+  const nodes = reuseEqualEntries(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
+  const services = reuseEqualEntries(
     previous?.services,
     new Map(evaluatedServices.map(({ state }) => [state.name, state])),
   );
-  const capabilities = judgeCapabilities({ topology, services, instances: instancesById, nodes });
+  const capabilities = evaluateCapabilities({ topology, services, instances: instancesById, nodes });
 
   const health: ClusterHealth = {
     topology,
@@ -182,14 +185,14 @@ export const assessHealth = (input: JudgeInput): ClusterHealth => {
     facts,
     options,
     atMs: nowMs,
-    levels: share(previous?.levels, evaluateLevels(topology, services)),
+    levels: reuseIfEqual(previous?.levels, evaluateLevels(topology, services)),
     services,
     instances: instancesById,
     nodes,
-    capabilities: share(previous?.capabilities, capabilities),
-    counts: share(previous?.counts, countVerdicts(instances)),
+    capabilities: reuseIfEqual(previous?.capabilities, capabilities),
+    counts: reuseIfEqual(previous?.counts, countVerdicts(instances)),
     dataAgeMs: newestObservationAgeMs(input),
-    oldMs: oldestStaleMs(instances, input),
+    oldestOutdatedAgeMs: oldestStaleMs(instances, input),
     insecure: instances.some((instance) => instance.insecure),
   };
   cache.keep(health, { contexts, standalone, members, instances });

@@ -5,13 +5,13 @@
  */
 import { type BlindSpot, splitRemedyText } from '../model/blind-spot.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
+import { groupsOf } from '../model/collections.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
-import { groupsOf } from '../model/pick.ts';
-import { onNodes } from '../model/text/name-lists.ts';
+import { nodesPhrase } from '../model/text/name-lists.ts';
 import type { Topology } from '../model/topology.ts';
 
 type Source = {
-  readonly facts: Pick<ClusterFacts, 'blindSpots' | 'links'>;
+  readonly facts: Pick<ClusterFacts, 'blindSpots' | 'connections'>;
   readonly topology: Pick<Topology, 'services'>;
   readonly inventory: { readonly nodes: readonly Pick<ClusterNode, 'name' | 'services'>[] };
 };
@@ -27,7 +27,7 @@ const subjectsOf = (spots: readonly BlindSpot[]): readonly string[] => [
 
 /** What the collectors could not read. Empty while the ssh connection is down, which is reported by itself. */
 const unreadableSubjectsOn = ({ facts }: Source, node: NodeName): readonly BlindSpot[] =>
-  (facts.links.get(node)?.state === 'up' && facts.blindSpots.get(node)) || [];
+  (facts.connections.get(node)?.state === 'up' && facts.blindSpots.get(node)) || [];
 
 /** The checks that cannot run. The subject of each is the title of its service. */
 const unrunnableChecksOn = ({ topology, inventory }: Source, node: NodeName): readonly BlindSpot[] => {
@@ -53,7 +53,9 @@ export const listBlindSpots = (source: Source, node: NodeName): readonly BlindSp
 export const blindSpotsOn = (source: Source, node: NodeName) =>
   [...Map.groupBy(listBlindSpots(source, node), ({ why, remedy }) => `${why}\n${remedy}`).values()].flatMap(
     (group) =>
-      group[0] ? { words: `${subjectsOf(group).join(', ')}: ${group[0].why}`, remedy: group[0].remedy } : [],
+      group[0]
+        ? { message: `${subjectsOf(group).join(', ')}: ${group[0].why}`, remedy: group[0].remedy }
+        : [],
   );
 
 const shortList = (subjects: readonly string[]): string =>
@@ -63,8 +65,8 @@ const shortList = (subjects: readonly string[]): string =>
 
 /** One sentence for each set of nodes that lack the same subjects. The reason is given if there is only one. */
 const unreadSentences = (source: Source, hides: BlindSpot['hides']): readonly string[] => {
-  const { links } = source.facts;
-  const nodes = [...links.keys()]
+  const { connections } = source.facts;
+  const nodes = [...connections.keys()]
     .map((node) => ({
       node,
       spots: unreadableSubjectsOn(source, node).filter((spot) => spot.hides === hides),
@@ -76,14 +78,14 @@ const unreadSentences = (source: Source, hides: BlindSpot['hides']): readonly st
     const [why, secondReason] = new Set(spots.map((spot) => spot.why));
     const reason = secondReason === undefined && groups.length === 1 ? ` (${why})` : '';
     const names = group.map(({ node }) => node);
-    return `Cannot read on ${onNodes(names, links.size)}: ${shortList(subjectsOf(spots))}${reason}.`;
+    return `Cannot read on ${nodesPhrase(names, connections.size)}: ${shortList(subjectsOf(spots))}${reason}.`;
   });
   const remainingNodes = groups
     .slice(MAX_NAMED_NODE_GROUPS)
     .flatMap((group) => group.map(({ node }) => node));
   return remainingNodes.length === 0
     ? sentences
-    : [...sentences, `More blind spots on ${onNodes(remainingNodes, links.size)}.`];
+    : [...sentences, `More blind spots on ${nodesPhrase(remainingNodes, connections.size)}.`];
 };
 
 /**
@@ -106,6 +108,6 @@ export const clusterBlindSpots = (source: Source) => {
   return groups.map((group) => {
     const { subject, why, remedy } = group[0];
     const nodes = [...new Set(group.map(({ node }) => node))];
-    return { text: `${subject} on ${onNodes(nodes, source.inventory.nodes.length)}: ${why}`, remedy };
+    return { text: `${subject} on ${nodesPhrase(nodes, source.inventory.nodes.length)}: ${why}`, remedy };
   });
 };

@@ -19,44 +19,47 @@ import {
   sshFailureOf,
 } from '../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../model/observation.ts';
-import { formatAge, plural } from '../model/text/durations.ts';
-import { listNames, listNodes, onNodes } from '../model/text/name-lists.ts';
-import { expectedMs, hardClosure, serviceByName } from '../model/topology/graph.ts';
-import { instancesWith, topologyOn } from '../model/topology/same-unit.ts';
+import { formatAge } from '../model/text/durations.ts';
+import { listNames, listNodes, nodesPhrase } from '../model/text/name-lists.ts';
+import { plural } from '../model/text/phrases.ts';
+import { allHardDependencies, expectedStartupMs, serviceByName } from '../model/topology/graph.ts';
+import { instancesWithUnits, topologyOn } from '../model/topology/shared-unit-names.ts';
 import type { ServiceName, UnitName } from '../model/topology.ts';
-import { elapsedOnNode, isUp } from '../model/unit.ts';
+import { elapsedOnNode, isUp } from '../model/unit-state.ts';
 import { type Undo, undoOf } from './clues/changes.ts';
 import { differencesOf } from './clues/differences.ts';
 import { detectorOf } from './detectors/list.ts';
 import { recoversAfter, rejoinMs } from './health/blocked.ts';
 import { isBooting } from './health/power.ts';
-import { deadUnits } from './health/units-to-start.ts';
+import { predictBringUp } from './health/units-to-start.ts';
 import { withBootstraps } from './steps/bootstrap.ts';
+import { deferToClusterManagers } from './steps/cluster-managers.ts';
 import { withObstacles } from './steps/obstacles.ts';
 import { orderSteps } from './steps/order.ts';
-import { leftToManagers } from './steps/placed.ts';
 import { promotionHazard } from './steps/promotion.ts';
 import {
-  atService,
-  before,
-  earliest,
+  earliestPosition,
   instancesText,
   manualStep,
   type NextStep,
   type Proposal,
+  positionBefore,
   proposedUnit,
   READ_LOG,
-  readLog,
+  readLogAdvice,
+  servicePosition,
   startPosition,
   startText,
 } from './steps/proposal.ts';
 
-export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
+export const RUNNING_UNIT_STATE = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 
 /** The snapshot as it will be when these units run. */
 const withRunning = (snapshot: NodeUnits, runningUnits: readonly UnitName[]): NodeUnits => ({
   ...snapshot,
-  units: snapshot.units.map((unit) => (runningUnits.includes(unit.unit) ? { ...unit, ...RUNNING } : unit)),
+  units: snapshot.units.map((unit) =>
+    runningUnits.includes(unit.unit) ? { ...unit, ...RUNNING_UNIT_STATE } : unit,
+  ),
 });
 
 /**
@@ -75,7 +78,7 @@ const startStepsOn = (
   if (snapshot === undefined || leadingStartCause === undefined) return [];
   const topology = topologyOn(cluster.topology, node);
   const runningUnits = reruns.flatMap((proposal) => proposedUnit(cluster, proposal) ?? []);
-  const { starts } = deadUnits(
+  const { starts } = predictBringUp(
     topology,
     node,
     withRunning(snapshot, runningUnits),
@@ -87,26 +90,28 @@ const startStepsOn = (
       .flatMap((subject) => detectorOf(cause).start?.(cause, cluster, subject) ?? []),
   );
   const singleUnits = singleStarts.map((proposal) => proposedUnit(cluster, proposal));
-  const brings = instancesWith(cluster, node.name, starts);
+  const restoredInstances = instancesWithUnits(cluster, node.name, starts);
   // A replica may have to wait for its primary, which in turn may need the other units of this node.
-  const mustWait = singleStarts.length > 0 && brings.some((member) => promotionHazard(cluster, member));
+  const mustWait =
+    singleStarts.length > 0 && restoredInstances.some((member) => promotionHazard(cluster, member));
   if (mustWait || starts.every((unit) => singleUnits.includes(unit)))
     return withObstacles(cluster, singleStarts);
   const bringUp: Proposal = {
     id: `bring-up ${node.name}`,
     cause: leadingStartCause.id,
     action: { verb: 'bring-up', target: { kind: 'node', node: node.name } },
-    words: startText(topology, starts, node.name),
+    message: startText(topology, starts, node.name),
     why: `starts ${listNames(starts.map(unitLabel))}`,
     lastResort: false,
     nodes: [node.name],
-    expectedMs: expectedMs(topology, starts),
-    position: earliest(starts.map((unit) => startPosition(cluster, unit, node.name))),
-    brings,
+    expectedMs: expectedStartupMs(topology, starts),
+    position: earliestPosition(starts.map((unit) => startPosition(cluster, unit, node.name))),
+    restoredInstances,
   };
   const remainingStarts = withObstacles(cluster, singleStarts).flatMap((proposal): Proposal[] => {
     // A unit whose requirement is missing cannot be started, so that step comes before the bring-up.
-    if (!singleStarts.includes(proposal)) return [{ ...proposal, position: before([proposal, bringUp]) }];
+    if (!singleStarts.includes(proposal))
+      return [{ ...proposal, position: positionBefore([proposal, bringUp]) }];
     return starts.includes(proposedUnit(cluster, proposal) ?? '') ? [] : [proposal];
   });
   return [bringUp, ...remainingStarts];
@@ -121,15 +126,18 @@ const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]
   if (cause.advice === undefined) return steps;
   const affected = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)];
   // A recurring fault's instances are healthy between two episodes, so the step does not restore them.
-  const brings = affected.filter(({ verdict }) => verdict !== 'ok');
+  const restoredInstances = affected.filter(({ verdict }) => verdict !== 'ok');
   const { text, why } = cause.advice;
   const step = {
-    ...manualStep(cause, cluster, text, brings),
+    ...manualStep(cause, cluster, text, restoredInstances),
     why,
     lastResort: hasProvenSuspect(cause, cluster),
   };
   const reruns = steps.filter(({ action }) => action?.verb === 'rerun');
-  return [reruns.length === 0 ? step : { ...step, position: before(reruns), brings: [] }, ...steps];
+  return [
+    reruns.length === 0 ? step : { ...step, position: positionBefore(reruns), restoredInstances: [] },
+    ...steps,
+  ];
 };
 
 const undoRemedy = (cause: Finding, cluster: Cluster): Undo | undefined => {
@@ -137,7 +145,7 @@ const undoRemedy = (cause: Finding, cluster: Cluster): Undo | undefined => {
   if (undo !== undefined) return undo;
   const difference = differencesOf(cause, cluster).find(({ kind, paths }) => paths || kind === 'package');
   return (
-    difference && { words: `undo what differs in ${difference.paths ? difference.name : 'its package'}` }
+    difference && { message: `undo what differs in ${difference.paths ? difference.name : 'its package'}` }
   );
 };
 
@@ -158,9 +166,12 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
     ? undoRemedy(cause, cluster)
     : cause.reason?.kind === 'unusable' && undoOf(cause, cluster);
   if (!remedy) return steps;
-  const step = manualStep(cause, cluster, `${remedy.words}: ${instancesText(instances)}`, instances);
-  const why = remedy.how ?? step.why;
-  return [{ ...step, id: `undo ${step.id}`, why, position: before(steps, 'undo'), brings: [] }, ...steps];
+  const step = manualStep(cause, cluster, `${remedy.message}: ${instancesText(instances)}`, instances);
+  const why = remedy.command ?? step.why;
+  return [
+    { ...step, id: `undo ${step.id}`, why, position: positionBefore(steps, 'undo'), restoredInstances: [] },
+    ...steps,
+  ];
 };
 
 /** A restart as a last resort is a guess, so it is never the first step for its cause and that cause's suspects. */
@@ -179,8 +190,8 @@ const withLogFirst = ({ causes }: Cluster, steps: readonly NextStep[]): readonly
     ...defaults,
     id: `log ${id}`,
     cause,
-    about: action.target,
-    words: text,
+    manualTarget: action.target,
+    message: text,
     why,
     nodes,
   });
@@ -191,8 +202,8 @@ const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readon
   const leading = leadingCause(cluster);
   const first = steps.find(({ cause }) => cause === leading?.id);
   if (leading === undefined || first === undefined || first.action !== undefined) return steps;
-  const { delaysCallers, isQuotation } = detectorOf(leading);
-  const isAboutRequests = delaysCallers ?? isQuotation ?? leading.reason?.kind === 'inside';
+  const { delaysCallers, onlyQuotesLog } = detectorOf(leading);
+  const isAboutRequests = delaysCallers ?? onlyQuotesLog ?? leading.reason?.kind === 'inside';
   return isAboutRequests ? [...new Set([first, ...steps])] : steps;
 };
 
@@ -200,21 +211,24 @@ type SshObstacle = 'off' | SshFailure;
 
 /** Why no action can run on a node; undefined if it can, or while its connection is being made. */
 const sshObstacleOn = ({ inventory, nodes }: Cluster, node: NodeName): SshObstacle | undefined =>
-  nodeByName(inventory, node)?.ssh === undefined ? 'off' : sshFailureOf(nodes.get(node)?.link);
+  nodeByName(inventory, node)?.ssh === undefined ? 'off' : sshFailureOf(nodes.get(node)?.connection);
 
 const sshStepText = (
   obstacle: SshObstacle,
   nodesText: string,
   [node = '']: readonly NodeName[],
-): Pick<Proposal, 'words' | 'why' | 'action'> => {
+): Pick<Proposal, 'message' | 'why' | 'action'> => {
   if (obstacle !== 'off' && obstacle.kind === 'no-systemd') {
     const action = { verb: 'bring-up', target: { kind: 'node', node } } as const;
-    return { words: `bring up ${node}`, why: obstacle.detail, action };
+    return { message: `bring up ${node}`, why: obstacle.detail, action };
   }
   if (obstacle === 'off')
-    return { words: `turn on ssh to ${nodesText}`, why: 'systemd then reports the cause, and actions work' };
+    return {
+      message: `turn on ssh to ${nodesText}`,
+      why: 'systemd then reports the cause, and actions work',
+    };
   const hop = obstacle.atJump === true ? 'the jump host' : `ssh to ${nodesText}`;
-  return { words: `fix ${hop}: ${obstacle.remedy}`, why: obstacle.detail };
+  return { message: `fix ${hop}: ${obstacle.remedy}`, why: obstacle.detail };
 };
 
 /** A proposed action that cannot run, because ssh to its node does not work. */
@@ -249,10 +263,10 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
       cause: first.proposal.cause,
       nodes,
       lastResort: false,
-      ...sshStepText(first.obstacle, onNodes(nodes, cluster.inventory.nodes.length), nodes),
+      ...sshStepText(first.obstacle, nodesPhrase(nodes, cluster.inventory.nodes.length), nodes),
       // All other steps on the node need ssh.
-      position: atService(-1),
-      brings: group.filter(isReplaced).flatMap(({ proposal }) => proposal.brings),
+      position: servicePosition(-1),
+      restoredInstances: group.filter(isReplaced).flatMap(({ proposal }) => proposal.restoredInstances),
     };
   });
   const replaced = new Set(blocked.filter(isReplaced).map(({ proposal }) => proposal));
@@ -271,32 +285,33 @@ const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Propos
     cluster.causes.find(
       ({ nodes, services }) =>
         startingMembers.some(({ node }) => nodes.includes(node)) &&
-        (services.length === 0 || services.some((name) => hardClosure(topology, service).includes(name))),
+        (services.length === 0 ||
+          services.some((name) => allHardDependencies(topology, service).includes(name))),
     );
   if (startingMembers.length === 0 || cause === undefined) return [];
   const nodes = startingMembers.map(({ node }) => node);
   const index = topology.services.findIndex(({ name }) => name === service);
-  const common = { cause: cause.id, nodes, position: { ...atService(index), phase: 'wait' } } as const;
+  const common = { cause: cause.id, nodes, position: { ...servicePosition(index), phase: 'wait' } } as const;
   // A start counts as late after twice its expected time.
   const lateMs = 2 * (serviceByName(topology, service)?.startMs ?? 0);
   return [
     {
       ...common,
       id: `wait ${service}`,
-      words: `wait for ${service} on ${listNodes(nodes)}`,
+      message: `wait for ${service} on ${listNodes(nodes)}`,
       why: votes < needed ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed` : 'no leader yet',
       lastResort: false,
       isWait: true,
-      brings: startingMembers,
+      restoredInstances: startingMembers,
     },
     {
       ...common,
       id: `await ${service}`,
-      words: readLog(startingMembers),
-      about: startingMembers[0] && instanceSubject(startingMembers[0]),
+      message: readLogAdvice(startingMembers),
+      manualTarget: startingMembers[0] && instanceSubject(startingMembers[0]),
       why: `if it is not up after ${formatAge(lateMs)}, check that the members can reach each other`,
       lastResort: true,
-      brings: [],
+      restoredInstances: [],
     },
   ];
 };
@@ -304,11 +319,11 @@ const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Propos
 /** A step to wait for each quorum that needs more of its members to start, unless it depends on another such quorum. */
 const allQuorumWaitSteps = (cluster: Cluster): readonly Proposal[] => {
   const quorums = [...cluster.services.values()].flatMap(({ quorum }) =>
-    quorum?.standing === 'lost' || quorum?.standing === 'forming' ? [quorum] : [],
+    quorum?.status === 'lost' || quorum?.status === 'forming' ? [quorum] : [],
   );
   const names = new Set(quorums.map(({ service }) => service));
   return quorums
-    .filter(({ service }) => !hardClosure(cluster.topology, service).some((name) => names.has(name)))
+    .filter(({ service }) => !allHardDependencies(cluster.topology, service).some((name) => names.has(name)))
     .flatMap((quorum) => quorumWaitSteps(cluster, quorum));
 };
 
@@ -324,14 +339,14 @@ const justStartedOn = (cluster: Cluster, service: ServiceName): readonly NodeNam
   });
 };
 
-const waitText = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words' | 'why'> => {
+const waitText = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'message' | 'why'> => {
   const dependency = recoversAfter(cluster.services.get(service));
   return dependency === undefined
     ? {
-        words: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
+        message: `wait for ${service} on ${listNodes(justStartedOn(cluster, service))}`,
         why: 'it has just started, and the services that need it should recover soon',
       }
-    : { words: `wait for ${service}`, why: `${dependency} is back, so ${service} should recover soon` };
+    : { message: `wait for ${service}`, why: `${dependency} is back, so ${service} should recover soon` };
 };
 
 const waitStep = (cluster: Cluster, service: ServiceName, replaced: readonly Proposal[]): Proposal => ({
@@ -341,8 +356,8 @@ const waitStep = (cluster: Cluster, service: ServiceName, replaced: readonly Pro
   lastResort: false,
   nodes: [...new Set(replaced.flatMap((proposal) => proposal.nodes))],
   isWait: true,
-  position: earliest(replaced.map(({ position }) => position)),
-  brings: [...new Set(replaced.flatMap(({ brings }) => brings))],
+  position: earliestPosition(replaced.map(({ position }) => position)),
+  restoredInstances: [...new Set(replaced.flatMap(({ restoredInstances }) => restoredInstances))],
 });
 
 /**
@@ -353,7 +368,7 @@ const serviceToAwait = (cluster: Cluster, { lastResort, action }: Proposal): Ser
   const { service } = action.target;
   if (recoversAfter(cluster.services.get(service)) !== undefined) return service;
   // The most basic dependency comes last in the closure.
-  const needs = [service, ...hardClosure(cluster.topology, service)];
+  const needs = [service, ...allHardDependencies(cluster.topology, service)];
   return needs.findLast((name) => justStartedOn(cluster, name).length > 0);
 };
 
@@ -369,7 +384,10 @@ const withWaitSteps = (cluster: Cluster, proposals: readonly Proposal[]): readon
     const sameWait = waitsById.get(proposal.id);
     return sameWait === undefined
       ? proposal
-      : { ...proposal, brings: [...new Set([...proposal.brings, ...sameWait.brings])] };
+      : {
+          ...proposal,
+          restoredInstances: [...new Set([...proposal.restoredInstances, ...sameWait.restoredInstances])],
+        };
   });
   return [...waits.filter(({ id }) => !unchanged.some((proposal) => proposal.id === id)), ...merged];
 };
@@ -391,7 +409,7 @@ const orderWithGuard = (
     const { action, expectedMs: _, ...withoutAction } = proposal;
     return why === undefined || action === undefined
       ? proposal
-      : { ...withoutAction, about: action.target, why, isRefused: true };
+      : { ...withoutAction, manualTarget: action.target, why, isRefused: true };
   });
   return orderWithGuard(cluster, revised, guard);
 };
@@ -419,7 +437,7 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
   });
   const proposals = withBootstraps(
     cluster,
-    leftToManagers(cluster, [...detectorSteps, ...allQuorumWaitSteps(cluster), ...starts]),
+    deferToClusterManagers(cluster, [...detectorSteps, ...allQuorumWaitSteps(cluster), ...starts]),
   );
   if (proposals.length === 0) return [];
   const ordered = orderWithGuard(cluster, withSshFirst(cluster, withWaitSteps(cluster, proposals)), guard);

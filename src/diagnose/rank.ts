@@ -10,7 +10,7 @@ import type { Finding, FindingId, Priority } from '../model/finding.ts';
 import { causesOf, PRIORITIES } from '../model/finding.ts';
 import { subjectUnit } from '../model/lookup.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
-import { closure, isSystemOrJob, needsOf, serviceByName } from '../model/topology/graph.ts';
+import { isSystemOrJob, needsOf, serviceByName, transitiveClosure } from '../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import { detectorOf } from './detectors/list.ts';
 import { forUsers } from './impact/user-impact.ts';
@@ -19,7 +19,7 @@ const priorityIndex = (priority: Priority): number => PRIORITIES.indexOf(priorit
 
 /** Whether another finding makes the better headline, because it names what is behind this symptom. */
 const yieldsToCause = ({ priority, role, services, causedBy, suspects }: Finding): boolean => {
-  const faults = causedBy.filter((cause) => !detectorOf(cause).isQuotation);
+  const faults = causedBy.filter((cause) => !detectorOf(cause).onlyQuotesLog);
   if (role !== 'symptom') return false;
   if (priority === 'no-contact') return faults.length > 0 || suspects !== undefined;
   const isInsideOtherService = (cause: Finding): boolean =>
@@ -60,7 +60,7 @@ const isIsolatedTimerJob = ({ subjects, explains }: Finding, cluster: ClusterHea
 
 /** These services and all that cannot work without them, directly or through others. */
 const withDependents = (topology: Topology, lost: readonly ServiceName[]): readonly ServiceName[] =>
-  closure(lost, (name) =>
+  transitiveClosure(lost, (name) =>
     topology.services.flatMap((service) =>
       needsOf(topology, service).vital.includes(name) ? service.name : [],
     ),

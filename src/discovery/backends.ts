@@ -3,27 +3,27 @@
  * that this API calls, so a dependency on it, or of it, concerns only some of its backends. Pure.
  */
 
-import { configurationOn } from './configuration.ts';
 import type { DraftService } from './draft.ts';
 import { soleBackendOf } from './listeners.ts';
-import type { NodeFindings, placesOf } from './node-findings.ts';
+import type { createAddressIndex, NodeFindings } from './node-findings.ts';
+import { configurationOn } from './server-configuration.ts';
 
-type NodeAt = ReturnType<typeof placesOf>['nodeAt'];
+type NodeAt = ReturnType<typeof createAddressIndex>['nodeAt'];
 
 /** A backend with the services that its servers belong to. `isSole`: it gets all connections of its listener. */
-export type ServedBackend = {
+export type ResolvedBackend = {
   readonly name: string;
   readonly services: readonly string[];
   readonly isSole: boolean;
 };
 
 /** The backends of a service on each of its nodes; empty unless it is a balancer whose configuration was read. */
-export const servedBackends = (
+export const resolveBackends = (
   balancer: DraftService,
   allServices: readonly DraftService[],
   nodes: readonly NodeFindings[],
   nodeAt: NodeAt,
-): readonly ServedBackend[] =>
+): readonly ResolvedBackend[] =>
   [...balancer.ports.keys()].flatMap((node) =>
     (configurationOn(nodes, node, balancer)?.listeners ?? []).flatMap((listener) =>
       listener.backends.flatMap((backend) => {
@@ -40,11 +40,11 @@ export const servedBackends = (
     ),
   );
 
-const namesOf = (backends: readonly ServedBackend[]) =>
+const namesOf = (backends: readonly ResolvedBackend[]) =>
   [...new Set(backends.map(({ name }) => name))].toSorted();
 
 /** The backends in which a service has its servers. */
-export const backendsWith = (backends: readonly ServedBackend[], service: string): readonly string[] =>
+export const backendsWith = (backends: readonly ResolvedBackend[], service: string): readonly string[] =>
   namesOf(backends.filter(({ services }) => services.includes(service)));
 
 /**
@@ -52,7 +52,7 @@ export const backendsWith = (backends: readonly ServedBackend[], service: string
  * the services behind it, so such a backend is ruled out if the client needs none of them.
  */
 export const backendsCalledBy = (
-  backends: readonly ServedBackend[],
+  backends: readonly ResolvedBackend[],
   { needs }: DraftService,
 ): readonly string[] =>
   namesOf(

@@ -5,13 +5,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { KnownSoftware } from '../config/topology/known.ts';
-import type { WrittenCheck } from '../config/topology/schema.ts';
-import { valuesOf } from '../model/checks/kinds.ts';
+import type { KnownSoftware } from '../config/topology/known-software.ts';
+import type { CheckDefinition } from '../config/topology/schema.ts';
+import { responseValues } from '../model/checks/kinds.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { Ask, AskedNode, ChosenCheck } from './chosen-check.ts';
+import type { ChosenCheck, ProbedMember, SendProbe } from './chosen-check.ts';
 import { LOOPBACK, readsRole, routesToPort } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
 import {
@@ -19,10 +19,10 @@ import {
   isProbeTimeout,
   isVotingInstallation,
   locateKnownCheck,
+  probeSummary,
   protocolOf,
-  summaryOf,
 } from './port-probing.ts';
-import { lastingPorts, MARIADB_PORT, NO_WEB_PORTS } from './port-rules.ts';
+import { MARIADB_PORT, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
 import { ProbeSession } from './probe-session.ts';
 
 /** At most this many ports of a service are probed. */
@@ -33,8 +33,8 @@ const MAX_BALANCER_PORTS = 12;
 /** The known checks that no port has answered, if a password or a setting of the program would change that. */
 const checksNeedingSetup = (
   software: KnownSoftware | undefined,
-  workingChecks: readonly WrittenCheck[],
-  unauthorisedChecks: ReadonlyMap<string, WrittenCheck>,
+  workingChecks: readonly CheckDefinition[],
+  unauthorisedChecks: ReadonlyMap<string, CheckDefinition>,
   passwordAdvice: string,
 ): readonly ChosenCheck[] =>
   [...new Map(software?.checks.map((check) => [check.id, check]))].flatMap(([id, defaultCheck]) => {
@@ -51,10 +51,10 @@ const checksNeedingSetup = (
  * port would count as a vote. Otherwise the last variant of the first check is used, which requires the least.
  */
 const guessDefaultChecks = (
-  { known: software, ports, localPorts }: DraftService,
+  { software, ports, localPorts }: DraftService,
   node: NodeName,
 ): readonly ChosenCheck[] => {
-  const openPorts = lastingPorts(ports, node);
+  const openPorts = stablePorts(ports, node);
   const requestChecks = software?.checks.filter(({ kind }) => kind !== 'tcp') ?? [];
   const roleCheck =
     software?.quorum &&
@@ -81,15 +81,15 @@ const requiresLogin = ({ checks }: KnownSoftware): boolean =>
  * that it rejects only our login. Probing stops at a rejection, because each one adds a line to the server's log.
  */
 const findLogin = async (
-  checks: readonly WrittenCheck[],
-  probe: Ask,
-): Promise<{ readonly check: WrittenCheck; readonly isRefused: boolean } | undefined> => {
+  checks: readonly CheckDefinition[],
+  probe: SendProbe,
+): Promise<{ readonly check: CheckDefinition; readonly isRefused: boolean } | undefined> => {
   for (const check of checks) {
     const result = await probe(check);
     if (result.ok) return { check, isRefused: false };
-    if (result.answer === undefined) return undefined;
+    if (result.response === undefined) return undefined;
     // The login has worked, but the server has no such variables.
-    if (valuesOf(result.answer) !== undefined) continue;
+    if (responseValues(result.response) !== undefined) continue;
     return { check: checks.at(-1) ?? check, isRefused: result.failure.kind !== 'status' };
   }
   return undefined;
@@ -100,10 +100,10 @@ const loginChecks = async (
   software: KnownSoftware,
   { ports, localPorts }: DraftService,
   node: NodeName,
-  probe: Ask,
+  probe: SendProbe,
 ): Promise<readonly ChosenCheck[]> => {
   // A Galera member that waits for its peers listens only on their port, where a login would time out.
-  const openPorts = lastingPorts(ports, node).filter(
+  const openPorts = stablePorts(ports, node).filter(
     (candidate) => candidate !== software.bootstrap?.onlyIf?.peerPort,
   );
   const port =
@@ -123,11 +123,8 @@ const loginChecks = async (
 };
 
 /** Returns the ports on which the service probably serves clients, with the software's default ports first. */
-const portsToProbe = (
-  { known: software, ports, peerPorts }: DraftService,
-  node: NodeName,
-): readonly number[] => {
-  const openPorts = lastingPorts(ports, node).filter((port) => port !== MARIADB_PORT);
+const portsToProbe = ({ software, ports, peerPorts }: DraftService, node: NodeName): readonly number[] => {
+  const openPorts = stablePorts(ports, node).filter((port) => port !== MARIADB_PORT);
   const defaultPorts = new Set(software?.checks.map(({ port }) => port));
   // A program without HTTP serves its clients on its default port. Its other ports may log each bare connection.
   const usesOnlyDefaultPort =
@@ -145,22 +142,22 @@ const portsToProbe = (
 const portsForProtocol = (
   protocol: string,
   ports: readonly number[],
-  checks: readonly WrittenCheck[],
+  checks: readonly CheckDefinition[],
 ): readonly number[] =>
   ports.filter((port) => {
     const protocols = checks.filter((check) => check.port === port).map(protocolOf);
     if (protocol === 'tcp' || protocols.includes(protocol)) return true;
-    return protocols.every((other) => other === 'tcp') && !(protocol === 'web' && NO_WEB_PORTS.has(port));
+    return protocols.every((other) => other === 'tcp') && !(protocol === 'web' && NON_HTTP_PORTS.has(port));
   });
 
 /** Returns the checks of known software that some port serves. Of several with the same id, the first one counts. */
 const findKnownChecks = async (
   software: KnownSoftware | undefined,
   ports: readonly number[],
-  probe: Ask,
-): Promise<readonly WrittenCheck[]> => {
+  probe: SendProbe,
+): Promise<readonly CheckDefinition[]> => {
   if (software === undefined) return [];
-  const matches: WrittenCheck[] = [];
+  const matches: CheckDefinition[] = [];
   for (const check of software.checks) {
     if (matches.some(({ id }) => id === check.id)) continue;
     const candidatePorts = portsForProtocol(protocolOf(check), ports, [...matches, ...software.checks]);
@@ -173,8 +170,8 @@ const findKnownChecks = async (
 const findFirstHealthPage = async (
   software: KnownSoftware | undefined,
   ports: readonly number[],
-  probe: Ask,
-): Promise<readonly WrittenCheck[]> => {
+  probe: SendProbe,
+): Promise<readonly CheckDefinition[]> => {
   const speaksHttp = software?.checks.some(({ kind }) => kind === 'http') ?? true;
   if (!speaksHttp) return [];
   for (const port of portsForProtocol('web', ports, software?.checks ?? [])) {
@@ -208,7 +205,7 @@ const tcpChecks = (ports: readonly number[], node: NodeName, session: ProbeSessi
 
 /** Adds what the probes have shown about a check: whether it hangs or fails, and whether the members vote. */
 const annotateCheck = async (
-  check: WrittenCheck,
+  check: CheckDefinition,
   software: KnownSoftware | undefined,
   node: NodeName,
   session: ProbeSession,
@@ -219,7 +216,7 @@ const annotateCheck = async (
   return {
     check,
     source: `answers on ${node}`,
-    ...(result?.ok === false && { isProvisional: true, response: summaryOf(result) }),
+    ...(result?.ok === false && { isProvisional: true, response: probeSummary(result) }),
     ...(isVoter && { isVoter }),
   };
 };
@@ -230,7 +227,7 @@ const choosePortChecks = async (
   node: NodeName,
   session: ProbeSession,
 ): Promise<readonly ChosenCheck[]> => {
-  const { name, known: software } = service;
+  const { name, software } = service;
   const ports = await session.findReachablePorts(portsToProbe(service, node));
   const unreachableChecks = unreachablePortChecks(service, node, session);
   const knownChecks = await findKnownChecks(software, ports, session.probeOverRoute);
@@ -265,11 +262,11 @@ const choosePortChecks = async (
  */
 export const chooseChecks = async (
   service: DraftService,
-  member: AskedNode,
+  member: ProbedMember,
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> => {
-  const { known: software } = service;
+  const { software } = service;
   if (software?.checks.length === 0) return [];
   const session = new ProbeSession(service, member, prober, signal);
   if (software === undefined || !requiresLogin(software))
@@ -286,7 +283,7 @@ const MAX_OTHER_MEMBERS = 2;
 /** Like `chooseChecks`, but resolves with undefined if the member's first request times out. */
 const chooseUnlessHanging = async (
   service: DraftService,
-  member: AskedNode,
+  member: ProbedMember,
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[] | undefined> => {
@@ -298,7 +295,7 @@ const chooseUnlessHanging = async (
     const result = await prober.probe(target, probeSignal);
     if (target.spec.kind === 'tcp') return result;
     if (!hasResponded && isProbeTimeout(result)) firstTimeout = result;
-    hasResponded ||= result.answer !== undefined;
+    hasResponded ||= result.response !== undefined;
     return result;
   };
   const checks = await chooseChecks(service, member, { ...prober, probe }, signal);
@@ -310,20 +307,20 @@ const chooseUnlessHanging = async (
  * ports. A port that only its own node can reach is a fault if the peers' ports are open; if all are closed, it is the
  * site's firewall. The result is empty if only systemd can report the service's health.
  */
-export const chooseAmong = async (
+export const chooseChecksAmongMembers = async (
   service: DraftService,
-  firstMember: AskedNode,
-  members: readonly AskedNode[],
+  firstMember: ProbedMember,
+  members: readonly ProbedMember[],
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> => {
-  const { known: software, ports, localPorts } = service;
+  const { software, ports, localPorts } = service;
   const otherMembers = members
     .filter(({ node }) => node !== firstMember.node)
-    .filter(({ node }) => isDeepStrictEqual(lastingPorts(ports, node), lastingPorts(ports, firstMember.node)))
+    .filter(({ node }) => isDeepStrictEqual(stablePorts(ports, node), stablePorts(ports, firstMember.node)))
     .slice(0, MAX_OTHER_MEMBERS);
   // Timeouts are normal on a load balancer's ports, so they do not mean that it hangs.
-  const choose = (member: AskedNode) =>
+  const choose = (member: ProbedMember) =>
     (software?.balances ? chooseChecks : chooseUnlessHanging)(service, member, prober, signal);
   /** How many of the checks are provisional, or go over ssh to a port that listens for everybody. */
   const countWeakChecks = (checks: readonly ChosenCheck[] | undefined): number =>

@@ -5,7 +5,7 @@
 import { withRemedyText } from '../model/blind-spot.ts';
 import { NO_PORT } from '../model/checks/kinds.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { type AskedNode, type ChosenCheck, targetOf } from './chosen-check.ts';
+import { type ChosenCheck, type ProbedMember, probeTargetOf } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
 
 /** The account lacks a right, which says nothing about the service. */
@@ -17,20 +17,20 @@ const FORBIDDEN = /permission denied|not authori[sz]ed/iu;
  * (`unanswered`). A command with the id of a working port check is only a fallback, and is skipped.
  */
 export const chooseCommands = (
-  { name, known }: Pick<DraftService, 'name' | 'known'>,
-  member: AskedNode,
+  { name, software }: Pick<DraftService, 'name' | 'software'>,
+  member: ProbedMember,
   portChecks: readonly ChosenCheck[],
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> =>
   Promise.all(
-    (known?.commands ?? [])
+    (software?.commands ?? [])
       .filter(({ id }) => !portChecks.some(({ check, isOff }) => check.id === id && !isOff))
       .map(async (command): Promise<ChosenCheck> => {
         const check = { ...command, port: NO_PORT };
-        const result = await prober.probe(targetOf(name, member, check), signal);
+        const result = await prober.probe(probeTargetOf(name, member, check), signal);
         const { kind, detail = '' } = result.ok ? {} : result.failure;
-        const advice = known?.unanswered?.[check.id];
+        const advice = software?.unanswered?.[check.id];
         const reason = `its check ${check.id} cannot run on ${member.node}: ${detail}`;
         const source =
           (kind === 'status' && advice) ||

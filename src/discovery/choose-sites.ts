@@ -3,15 +3,15 @@
  * and presents the site's certificate only to a client that names the site.
  */
 
-import type { WrittenCheck } from '../config/topology/schema.ts';
-import { certificateNames } from '../facts/answer.ts';
+import type { CheckDefinition } from '../config/topology/schema.ts';
+import { certificateNames } from '../facts/health-response.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import type { Site } from '../observe/servers/types.ts';
-import { type Ask, type AskedNode, type ChosenCheck, routesToPort } from './chosen-check.ts';
-import { configurationOn, isSiteName } from './configuration.ts';
+import { type ChosenCheck, type ProbedMember, routesToPort, type SendProbe } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
 import type { NodeFindings } from './node-findings.ts';
-import { isBadRequest, statusOf, summaryOf } from './port-probing.ts';
+import { isBadRequest, probeHttpStatus, probeSummary } from './port-probing.ts';
+import { configurationOn, isSiteName } from './server-configuration.ts';
 
 /** Each site costs a request every few seconds. */
 const MAX_SITES = 6;
@@ -40,7 +40,7 @@ const sitesOn = (service: DraftService, node: string, nodes: readonly NodeFindin
 };
 
 /** Sends a request, and repeats it with `anyAuthority` if the certificate's authority is unknown to this host. */
-const probeWithAnyCa = async (check: WrittenCheck, probe: Ask) => {
+const probeWithAnyCa = async (check: CheckDefinition, probe: SendProbe) => {
   const result = await probe(check);
   if (!result.insecure && failureOf(result) !== 'tls-untrusted') return { check, result };
   const lenientCheck = { ...check, anyAuthority: true };
@@ -51,8 +51,8 @@ const probeWithAnyCa = async (check: WrittenCheck, probe: Ask) => {
 const findTcpCheck = async (
   { port, address }: Pick<Site, 'port' | 'address'>,
   localPorts: readonly number[],
-  probe: Ask,
-): Promise<WrittenCheck | undefined> => {
+  probe: SendProbe,
+): Promise<CheckDefinition | undefined> => {
   for (const route of address ? [{ host: address }] : routesToPort(port, localPorts)) {
     const check = { id: 'port', kind: 'tcp', port, ...route } as const;
     if ((await probe(check)).ok) return check;
@@ -63,11 +63,11 @@ const findTcpCheck = async (
 /** Returns the check for a site; undefined if the port cannot be reached, or does not serve the site. */
 const chooseSite = async (
   { port, isTls, ...site }: Site,
-  { known, localPorts }: DraftService,
-  probe: Ask,
+  { software, localPorts }: DraftService,
+  probe: SendProbe,
 ) => {
   const tcpCheck = await findTcpCheck({ port, address: site.address }, localPorts, probe);
-  const pageCheck = known?.checks.find((check) => check.kind === 'http');
+  const pageCheck = software?.checks.find((check) => check.kind === 'http');
   if (tcpCheck?.kind !== 'tcp' || pageCheck?.kind !== 'http') return undefined;
   const handshake = { ...tcpCheck, tls: true };
 
@@ -86,11 +86,11 @@ const chooseSite = async (
   if (best === undefined) return undefined;
 
   const { check, result } = best;
-  const status = statusOf(result);
+  const status = probeHttpStatus(result);
   // The check is chosen again after the fault, which may hide an unknown authority or a page that refuses us.
   if (status >= 500 || /^(?:timeout|tls-expired|tls-name)$/u.test(failureOf(result)))
-    return { check, isProvisional: true, response: summaryOf(result) } as const;
-  const isLoggedAsError = known?.logsMissingPages && status > 401;
+    return { check, isProvisional: true, response: probeSummary(result) } as const;
+  const isLoggedAsError = software?.logsMissingPages && status > 401;
   if (result.ok && !isBadRequest(result) && !isLoggedAsError) return { check };
   // A page that refuses the console is not requested again, but its certificate is still watched.
   const authority = check.anyAuthority && { anyAuthority: true };
@@ -101,11 +101,11 @@ const chooseSite = async (
 /** Returns the checks for the sites of a service. A site that only some `members` serve is checked only on those. */
 export const chooseSites = async (
   service: DraftService,
-  members: readonly AskedNode[],
+  members: readonly ProbedMember[],
   nodes: readonly NodeFindings[],
-  probe: (member: AskedNode, check: WrittenCheck) => Promise<ProbeResult>,
+  probe: (member: ProbedMember, check: CheckDefinition) => Promise<ProbeResult>,
 ): Promise<readonly ChosenCheck[]> => {
-  if (service.known?.configuration === undefined) return [];
+  if (service.software?.configuration === undefined) return [];
   const memberSites = members.flatMap((member) =>
     sitesOn(service, member.node, nodes).map((site) => ({ member, site })),
   );

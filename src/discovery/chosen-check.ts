@@ -1,13 +1,13 @@
 /** Defines a health check that discovery has chosen, and the routes over which it may reach a node. Pure. */
 
-import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
+import { type CheckDefinition, checkSchema } from '../config/topology/schema.ts';
 import { isHttp } from '../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import type { ServiceName } from '../model/topology.ts';
 
 export type ChosenCheck = {
-  readonly check: WrittenCheck;
+  readonly check: CheckDefinition;
   /** The reason for choosing this check, written as a comment in the topology: "answers on node01". */
   readonly source: string;
   /** This host does not know the CA of its certificate, so its health could not be checked. */
@@ -27,42 +27,42 @@ export type ChosenCheck = {
 };
 
 /** Sends one check to the member that is being probed. */
-export type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
+export type SendProbe = (check: CheckDefinition) => Promise<ProbeResult>;
 
 /** Returns true if the check reads whether a member is the leader. */
-export const readsRole = (check: WrittenCheck): boolean =>
+export const readsRole = (check: CheckDefinition): boolean =>
   'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
 
 export const LOOPBACK = '127.0.0.1';
 
 /** The route of a check. Without `host` it is the node's usual route; with `host` it goes over ssh to that address. */
-export type ProbeRoute = Pick<WrittenCheck, 'host'>;
+export type ProbeRoute = Pick<CheckDefinition, 'host'>;
 
 const DEFAULT_ROUTE: ProbeRoute = {};
 
 const SSH_ROUTES: readonly ProbeRoute[] = [{ host: LOOPBACK }, { host: '{address}' }];
 
-export const WAYS: readonly ProbeRoute[] = [DEFAULT_ROUTE, ...SSH_ROUTES];
+export const PROBE_ROUTES: readonly ProbeRoute[] = [DEFAULT_ROUTE, ...SSH_ROUTES];
 
 /** Returns the routes to try for a port, in order. A port on loopback can be reached only over ssh. */
 export const routesToPort = (port: number, localPorts: readonly number[]): readonly ProbeRoute[] =>
-  localPorts.includes(port) ? SSH_ROUTES : WAYS;
+  localPorts.includes(port) ? SSH_ROUTES : PROBE_ROUTES;
 
-export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
+export type ProbedMember = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
 
 /** Returns the check as a topology file has it, in which a command has no port. */
-export const asWritten = (check: WrittenCheck): object => {
+export const toTopologyCheck = (check: CheckDefinition): object => {
   const { port: _, ...portless } = check;
   return check.kind === 'command' ? portless : check;
 };
 
 /** Converts a check of a service on one node to the form that the prober takes. */
-export const targetOf = (
+export const probeTargetOf = (
   service: ServiceName,
-  { node, host, via }: AskedNode,
-  check: WrittenCheck,
+  { node, host, via }: ProbedMember,
+  check: CheckDefinition,
 ): CheckTarget => {
-  const spec = checkSchema.parse(asWritten(check));
+  const spec = checkSchema.parse(toTopologyCheck(check));
   const id = `${service}@${node}#${spec.kind}${isHttp(spec) ? spec.path : ''}` as const;
   const hostOnNode = spec.host?.replace('{address}', host);
   const route = hostOnNode === undefined ? { host, via } : { host: hostOnNode, via: 'ssh' as const };

@@ -6,9 +6,9 @@
 import { isIPv4 } from 'node:net';
 import type { NodeName } from '../model/inventory.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { type ChosenCheck, targetOf } from './chosen-check.ts';
+import { type ChosenCheck, probeTargetOf } from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
-import { type NodeFindings, placesOf } from './node-findings.ts';
+import { createAddressIndex, type NodeFindings } from './node-findings.ts';
 import { MARIADB_PORT } from './port-rules.ts';
 
 type Checks = ReadonlyMap<string, readonly ChosenCheck[]>;
@@ -23,7 +23,7 @@ const publicPortChecks = ({ localPorts }: DraftService, choices: readonly Chosen
   );
 
 /** Sets `isClosed` on each check that goes over ssh if other nodes cannot reach its port on `node` either. */
-export const markClosed = async (
+export const markClosedPorts = async (
   service: DraftService,
   node: NodeName,
   choices: readonly ChosenCheck[],
@@ -34,7 +34,7 @@ export const markClosed = async (
     ({ check }) => check.host && check.port !== MARIADB_PORT,
   );
   if (checksOverSsh.length === 0) return choices;
-  const { nodeAt } = placesOf(nodes);
+  const { nodeAt } = createAddressIndex(nodes);
   const addresses = nodes.find((findings) => findings.node === node)?.sockets?.addresses.filter(isIPv4) ?? [];
   const routes = nodes
     .filter((findings) => findings.node !== node)
@@ -48,7 +48,7 @@ export const markClosed = async (
   const isClosed = async (port: number): Promise<boolean> => {
     const results = await Promise.all(
       routes.map(({ from, host }) =>
-        probe(targetOf(service.name, from, { id: 'port', kind: 'tcp', port, host })),
+        probe(probeTargetOf(service.name, from, { id: 'port', kind: 'tcp', port, host })),
       ),
     );
     return results.length > 0 && results.every((result) => !result.ok && result.failure.kind === 'timeout');
@@ -63,7 +63,7 @@ export const markClosed = async (
 };
 
 /** If only one service is blocked for this host, checks its closed ports directly, so that the fault shows. Pure. */
-export const withOddOneOut = (services: readonly DraftService[], checks: Checks): Checks => {
+export const exposeSoleBlockedService = (services: readonly DraftService[], checks: Checks): Checks => {
   const publicServices = services.flatMap((service) => {
     const publicChecks = publicPortChecks(service, checks.get(service.name));
     return publicChecks.length === 0

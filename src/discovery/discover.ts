@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../lib/pause.ts';
 import type { UnitName } from '../model/topology.ts';
-import { isLoaded } from '../model/unit.ts';
+import { isLoaded } from '../model/unit-state.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import type { DiscoverOptions, DiscoveryState } from './discovery-state.ts';
 import {
@@ -17,9 +17,9 @@ import {
   discoveryResultFrom,
   nodesMissingFrom,
 } from './discovery-state.ts';
-import { doorsOf } from './doors.ts';
 import type { DraftService } from './draft.ts';
-import { countedWays, withinCluster } from './later.ts';
+import { discoveredEntryPoints } from './entry-points.ts';
+import { connectionRouteKeys, withoutExternalConnections } from './merge-results.ts';
 import type { NodeFindings } from './node-findings.ts';
 import { forgetFailedGroupQueries, probeServices, retryProvisionalChecks } from './probe-services.ts';
 import { ROUNDS_PER_REFRESH, readMissingNodes, retryMissingNodes, sampleConnections } from './read-nodes.ts';
@@ -42,7 +42,7 @@ const topologyParts = ({
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
-  services.map(({ name, unit, ports, needs, sameNodeNeeds, mayCall, isApart }) => [
+  services.map(({ name, unit, ports, needs, sameNodeNeeds, mayCall, hasUnconnectedMembers }) => [
     name,
     unit.active,
     unit.after,
@@ -50,12 +50,15 @@ const topologyParts = ({
     [...needs.keys()].toSorted(),
     sameNodeNeeds?.toSorted(),
     mayCall,
-    isApart,
+    hasUnconnectedMembers,
   ]),
 ];
 
 const haveSameTopology = (a: DiscoveryResult, b: DiscoveryResult): boolean =>
-  isDeepStrictEqual([topologyParts(a), doorsOf(a)], [topologyParts(b), doorsOf(b)]);
+  isDeepStrictEqual(
+    [topologyParts(a), discoveredEntryPoints(a)],
+    [topologyParts(b), discoveredEntryPoints(b)],
+  );
 
 /** Resolves with the first node that answers, or with undefined if none does. */
 const firstFindings = (
@@ -115,9 +118,9 @@ const prepareNextRound = async (
 const prepareToWatch = (state: DiscoveryState, { nodes, draft }: DiscoveryResult): void => {
   const { findingsByNode } = state;
   if (!nodes.some(isBooting)) state.serviceNames = new Map(draft.services.map(({ id, name }) => [id, name]));
-  for (const findings of withinCluster([...findingsByNode.values()]))
+  for (const findings of withoutExternalConnections([...findingsByNode.values()]))
     findingsByNode.set(findings.node, findings);
-  state.countedRoutes = countedWays(findingsByNode.values());
+  state.countedRoutes = connectionRouteKeys(findingsByNode.values());
 };
 
 /**

@@ -5,14 +5,14 @@
 
 import type { NodeEntry } from '../config/schema.ts';
 import { appliesTo } from '../model/checks/kinds.ts';
+import { MANAGERS } from '../model/cluster-managers.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { MANAGERS } from '../model/managers.ts';
-import { isRunning } from '../model/unit.ts';
+import { isRunning } from '../model/unit-state.ts';
 import { type ChosenCheck, readsRole } from './chosen-check.ts';
+import { isServiceCandidate } from './classify-units.ts';
 import type { Draft, DraftService } from './draft.ts';
-import { isCandidate } from './intent.ts';
-import type { SeenPort } from './node-answers.ts';
 import type { NodeFindings } from './node-findings.ts';
+import type { SeenPort } from './node-queries.ts';
 
 export type DiscoveryResult = {
   readonly draft: Draft;
@@ -33,10 +33,10 @@ export type DiscoveryResult = {
  * Returns the ports for the topology: those of the first node with the most ports. A node that shares no port with the
  * software's defaults or with another node comes last, so that an outlier does not decide the checks for all.
  */
-const topologyPortsOf = ({ ports, known }: DraftService): readonly number[] => {
+const topologyPortsOf = ({ ports, software }: DraftService): readonly number[] => {
   const portLists = [...ports.values()];
   const occurrencesByPort = Map.groupBy(
-    [...portLists.flat(), ...new Set(known?.checks.map(({ port }) => port))],
+    [...portLists.flat(), ...new Set(software?.checks.map(({ port }) => port))],
     (port) => port,
   );
   const isCommon = (nodePorts: readonly number[]): boolean =>
@@ -46,7 +46,7 @@ const topologyPortsOf = ({ ports, known }: DraftService): readonly number[] => {
 };
 
 /** The node from which the ports and the checks of a service are taken. */
-export const modelNode = (service: DraftService): NodeName | undefined => {
+export const referenceNode = (service: DraftService): NodeName | undefined => {
   const topologyPorts = topologyPortsOf(service);
   return [...service.ports].find(([, ports]) => ports === topologyPorts)?.[0];
 };
@@ -56,12 +56,13 @@ export const checksUsedOn = (checks: DiscoveryResult['checks'], { name }: DraftS
   (checks.get(name) ?? []).flatMap(({ check, isOff }) => (!isOff && appliesTo(check, node) ? check : []));
 
 /** Maps the topology's checked ports to those that replace them on this node; undefined if that is ambiguous. */
-export const portsInstead = (
+export const portOverrides = (
   service: DraftService,
   node: NodeName,
   checks: DiscoveryResult['checks'],
 ): ReadonlyMap<number, number> | undefined => {
-  const [topologyPorts, nodePorts] = [topologyPortsOf(service), service.ports.get(node) ?? []];
+  const topologyPorts = topologyPortsOf(service);
+  const nodePorts = service.ports.get(node) ?? [];
   const missingPorts = topologyPorts.filter((port) => !nodePorts.includes(port));
   const extraPorts = nodePorts.filter((port) => !topologyPorts.includes(port));
   const missingCheckedPorts = missingPorts.filter((port) =>
@@ -84,9 +85,9 @@ const isPortUnknown = (
   { node, sockets, units }: NodeFindings,
   checks: DiscoveryResult['checks'],
 ): boolean => {
-  if (sockets === undefined || service.answering?.includes(node)) return false;
+  if (sockets === undefined || service.respondingNodes?.includes(node)) return false;
   if (!units.some((unit) => unit.unit === service.unit.unit && isRunning(unit))) return false;
-  if (sockets.listeners !== undefined) return portsInstead(service, node, checks) === undefined;
+  if (sockets.listeners !== undefined) return portOverrides(service, node, checks) === undefined;
   // The owners of the sockets are unknown, so each checked TCP port must at least be open.
   return checksUsedOn(checks, service, node).some(
     ({ kind, port }) => kind !== 'dns' && kind !== 'command' && !sockets.open.has(port),
@@ -105,7 +106,7 @@ export const servicesWithUnknownPort = ({ draft, nodes, checks }: DiscoveryResul
   );
 
 /** Lists the facts that could not be discovered, each with the reason, the most important first. */
-export const gapsIn = (discovery: DiscoveryResult): readonly string[] => {
+export const discoveryGaps = (discovery: DiscoveryResult): readonly string[] => {
   const untrustedServices = discovery.draft.services.flatMap(({ name }) =>
     discovery.checks.get(name)?.some(({ isUntrusted }) => isUntrusted) ? [name] : [],
   );
@@ -128,13 +129,16 @@ export const gapsIn = (discovery: DiscoveryResult): readonly string[] => {
  * that is stopped. A group that votes is left as it was found: each further node would count as a member.
  */
 const mayMoveTo = (
-  { name, unit, known }: DraftService,
+  { name, unit, software }: DraftService,
   { units }: NodeFindings,
   checks: DiscoveryResult['checks'],
 ): boolean => {
   const managerUnits = unit.manager === undefined ? [] : MANAGERS[unit.manager].units;
-  const votes = known?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || readsRole(check));
-  return !votes && units.some((nodeUnit) => managerUnits.includes(nodeUnit.unit) && isCandidate(nodeUnit));
+  const votes =
+    software?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || readsRole(check));
+  return (
+    !votes && units.some((nodeUnit) => managerUnits.includes(nodeUnit.unit) && isServiceCandidate(nodeUnit))
+  );
 };
 
 /** Returns the nodes with their services and differing ports. A node that did not answer has only remembered ones. */
@@ -147,7 +151,7 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): 
         ? !isPortUnknown(service, findings, checks)
         : mayMoveTo(service, findings, checks),
     );
-    const overrides = nodeServices.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
+    const overrides = nodeServices.flatMap((service) => [...(portOverrides(service, node, checks) ?? [])]);
     return {
       name: node,
       ...(address !== node && { address }),

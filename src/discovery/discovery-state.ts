@@ -3,23 +3,23 @@
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { Link } from '../observe/ssh/types.ts';
+import type { SshConnection } from '../observe/ssh/types.ts';
 import type { ChosenCheck } from './chosen-check.ts';
-import { withoutOddNodes } from './describe.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import { draftOf } from './draft.ts';
-import { type GroupAnswer, groupsIn, withMemberships } from './groups.ts';
-import type { SeenPort } from './node-answers.ts';
+import { type GroupReport, groupsIn, withMemberships } from './groups.ts';
 import type { NodeFindings } from './node-findings.ts';
+import type { SeenPort } from './node-queries.ts';
 import type { skipRejected } from './rejections.ts';
-import type { Names } from './service-names.ts';
+import type { ServiceNamesById } from './service-names.ts';
+import { buildWithoutInvalidNodes } from './to-topology.ts';
 
 export type NodeToDiscover = Pick<ClusterNode, 'name' | 'address' | 'via'>;
 
 export type DiscoverOptions = {
   /** Called on each use, because a reloaded configuration may name other nodes. */
   readonly nodes: () => readonly NodeToDiscover[];
-  readonly link: (node: NodeName) => Link | undefined;
+  readonly connection: (node: NodeName) => SshConnection | undefined;
   readonly prober: Omit<Prober, 'probe'> & { readonly probe: ReturnType<typeof skipRejected> };
   /** Units, and patterns for them, that are left out. */
   readonly ignored?: () => readonly UnitName[];
@@ -54,13 +54,13 @@ export type DiscoveryState = {
    */
   readonly probedTargets: Map<string, ReadonlySet<number | NodeName>>;
   /** By unit and node: the group, such as one of two Patroni clusters, that the member has reported. */
-  readonly memberships: Map<UnitName, Map<NodeName, GroupAnswer>>;
+  readonly memberships: Map<UnitName, Map<NodeName, GroupReport>>;
   /** The members that did not report their group, as `NODE UNIT`. They are queried again after a change. */
   readonly failedGroupQueries: Set<string>;
   /** Every port that has been seen listening since the start. Each is probed once. */
   readonly seenPorts: Map<string, SeenPort>;
   /** After the first search, services keep their names, because their history is stored under them. */
-  serviceNames: Names;
+  serviceNames: ServiceNamesById;
   /** The routes between two endpoints on which further connections are no longer stored. */
   countedRoutes: ReadonlySet<string>;
   /** Set while the nodes that have not responded yet are being read. */
@@ -121,4 +121,4 @@ export const discoveryResultFrom = (
 });
 
 export const currentDiscoveryResult = (state: DiscoveryState): DiscoveryResult =>
-  withoutOddNodes(currentFindings(state), (nodes) => discoveryResultFrom(state, nodes));
+  buildWithoutInvalidNodes(currentFindings(state), (nodes) => discoveryResultFrom(state, nodes));

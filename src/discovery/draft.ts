@@ -3,25 +3,25 @@
  * sockets of all nodes. Health checks are chosen later. Pure.
  */
 
-import type { KnownSoftware } from '../config/topology/known.ts';
+import type { KnownSoftware } from '../config/topology/known-software.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isInactive, isRunning } from '../model/unit.ts';
-import type { FoundUnit } from './found-unit.ts';
-import { type Groups, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
+import { isInactive, isRunning } from '../model/unit-state.ts';
 import {
-  isCandidate,
   isDaemon,
-  isManual,
+  isInAdminFolder,
   isNotable,
-  isOwn,
   isPulledInDaemon,
+  isServiceCandidate,
+  isStartedManually,
   isSystemDaemon,
-  isWritten,
-} from './intent.ts';
-import type { Listener } from './node-answers.ts';
+  isWrittenByAdmin,
+} from './classify-units.ts';
+import type { FoundUnit } from './found-unit.ts';
+import { type Groups, groupUnits, hasGroups, renameUnits, withoutGroup } from './group-units.ts';
 import type { NodeFindings } from './node-findings.ts';
 import { isLoopback, softwareOfUnit, tcpListenersOf } from './node-findings.ts';
-import type { Names } from './service-names.ts';
+import type { Listener } from './node-queries.ts';
+import type { ServiceNamesById } from './service-names.ts';
 import { assignServiceNames, extendServiceNames } from './service-names.ts';
 import { type DraftStep, stepsIn, withRelationsOf } from './steps.ts';
 import { mergeTemplatePools } from './template-pools.ts';
@@ -34,15 +34,15 @@ export type DraftService = {
   readonly name: string;
   readonly unit: FoundUnit;
   /** The description of its software from `known/`, if there is one. */
-  readonly known?: KnownSoftware;
+  readonly software?: KnownSoftware;
   /** The label that distinguishes this group from others with the same unit: "orders". */
   readonly group?: string;
   /** The unit's members form several groups, and the group of these members is unknown. */
-  readonly isUnplaced?: true;
+  readonly isGroupUnknown?: true;
   /** Each member reports that it is in no group with others. */
-  readonly areAlone?: true;
+  readonly hasStandaloneMembers?: true;
   /** The members that have reported their group. Their checks are known to work, whatever `ports` says. */
-  readonly answering?: readonly NodeName[];
+  readonly respondingNodes?: readonly NodeName[];
   /** By node: the TCP ports on which the service listens, in ascending order. */
   readonly ports: ReadonlyMap<NodeName, readonly number[]>;
   /** Only programs on its own node can reach these ports. */
@@ -56,7 +56,7 @@ export type DraftService = {
   /** The ports on which its members are connected to each other. */
   readonly peerPorts: readonly number[];
   /** The service runs on several nodes, but its members are not connected to each other: each works for itself. */
-  readonly isApart: boolean;
+  readonly hasUnconnectedMembers: boolean;
 };
 
 /** A unit that is watched but is not a service: a system daemon, a manually started job, or any failed unit. */
@@ -117,7 +117,10 @@ const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
 };
 
 /** `existingNames` holds the services and the steps. */
-const minorUnits = (nodes: readonly NodeFindings[], existingNames: Names): readonly MinorUnit[] => {
+const minorUnits = (
+  nodes: readonly NodeFindings[],
+  existingNames: ServiceNamesById,
+): readonly MinorUnit[] => {
   const instances = nodes.flatMap(({ node, units }) =>
     units.filter((unit) => isNotable(unit) && !existingNames.has(unit.unit)).map((unit) => ({ node, unit })),
   );
@@ -129,7 +132,7 @@ const minorUnits = (nodes: readonly NodeFindings[], existingNames: Names): reado
         name: names.get(id) ?? id,
         unit,
         nodes: copies.map(({ node }) => node),
-        isSystem: !isWritten(unit),
+        isSystem: !isWrittenByAdmin(unit),
         isJob: !copies.some((copy) => isSystemDaemon(copy.unit)),
       })),
     )
@@ -143,9 +146,9 @@ const serviceUnitsIn = (nodes: readonly NodeFindings[]): ReadonlyMap<string, Fou
   );
   const units = new Map<string, FoundUnit>();
   for (const { units: nodeUnits } of nodes) {
-    for (const unit of nodeUnits.filter(isCandidate)) {
+    for (const unit of nodeUnits.filter(isServiceCandidate)) {
       // Without a unit file, nothing shows whether the unit was enabled or who installed it.
-      const isCustomService = (isOwn(unit) && !isManual(unit)) || unit.runsWithoutFile;
+      const isCustomService = (isInAdminFolder(unit) && !isStartedManually(unit)) || unit.runsWithoutFile;
       const isService =
         isDaemon(unit) ||
         isPulledInDaemon(unit) ||
@@ -164,7 +167,7 @@ const serviceUnitsIn = (nodes: readonly NodeFindings[]): ReadonlyMap<string, Fou
 type DraftContext = {
   readonly nodes: readonly NodeFindings[];
   readonly traffic: UnitTraffic;
-  readonly names: Names;
+  readonly names: ServiceNamesById;
   readonly groups: Groups;
   /** Returns the label of a service that is one of several groups with the same unit. */
   readonly labelOf: (id: string) => string | undefined;
@@ -174,7 +177,7 @@ type DraftContext = {
 const portsByNode = (unit: FoundUnit, nodes: readonly NodeFindings[]): DraftService['ports'] => {
   // A daemon that still runs on other nodes is a member here too, even if it has exited successfully.
   const isMember = (copy: FoundUnit): boolean =>
-    isCandidate(isRunning(unit) && isDaemon(copy) ? { ...copy, isDone: false } : copy);
+    isServiceCandidate(isRunning(unit) && isDaemon(copy) ? { ...copy, isDone: false } : copy);
   const members = nodes.filter(({ units }) =>
     units.some((copy) => copy.unit === unit.unit && isMember(copy)),
   );
@@ -209,15 +212,15 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
   const group = labelOf(id);
   const reportedGroups = groups.get(id);
   const isEachStandalone = reportedGroups !== undefined && !hasGroups(reportedGroups);
-  const isUnplaced = group === undefined && reportedGroups !== undefined && !isEachStandalone;
+  const isGroupUnknown = group === undefined && reportedGroups !== undefined && !isEachStandalone;
   return {
     id,
     name: names.get(id) ?? id,
     unit: { ...withRelationsOf(unit, copies), unit: withoutGroup(id) },
-    known,
+    software: known,
     ...(group !== undefined && { group }),
-    ...(isUnplaced && { isUnplaced }),
-    ...(isEachStandalone && { areAlone: true }),
+    ...(isGroupUnknown && { isGroupUnknown }),
+    ...(isEachStandalone && { hasStandaloneMembers: true }),
     ports: portsByNode(unit, nodes),
     localPorts: localPortsOf(nodes.flatMap(({ sockets }) => tcpListenersOf(id, sockets))),
     // A monitoring program does not depend on the services that it connects to.
@@ -225,7 +228,7 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
     sameNodeNeeds: calleeNames(traffic.needs.get(id)?.keys() ?? [], (pair) => !traffic.remote.has(pair)),
     mayCall: calleeNames(traffic.guessed.size > 0 ? names.keys() : [], (pair) => traffic.guessed.has(pair)),
     peerPorts: [...(traffic.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
-    isApart: areInstancesUnconnected(id, nodes, traffic),
+    hasUnconnectedMembers: areInstancesUnconnected(id, nodes, traffic),
   };
 };
 
@@ -235,12 +238,12 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
  */
 export const draftOf = (
   rawFindings: readonly NodeFindings[],
-  earlierNames: Names = new Map(),
+  earlierNames: ServiceNamesById = new Map(),
   groups: Groups = new Map(),
 ): Draft => {
   const { nameOn, labelOf } = groupUnits(groups, (unit) => earlierNames.has(unit));
   const nodes = mergeTemplatePools(rawFindings).map((findings) =>
-    renamed(findings, (unit) => nameOn(findings.node, unit)),
+    renameUnits(findings, (unit) => nameOn(findings.node, unit)),
   );
   const traffic = unitTrafficOf(nodes);
   const units = serviceUnitsIn(nodes);

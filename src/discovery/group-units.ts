@@ -5,9 +5,9 @@
 
 import type { NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
-import { isRunning } from '../model/unit.ts';
+import { isRunning } from '../model/unit-state.ts';
 import type { FoundUnit } from './found-unit.ts';
-import type { FoundSockets } from './node-answers.ts';
+import type { FoundSockets } from './node-queries.ts';
 
 export type Group = {
   /** Stays the same while members come and go. */
@@ -26,7 +26,7 @@ export type Groups = ReadonlyMap<UnitName, readonly Group[]>;
 type Findings = { readonly units: readonly FoundUnit[]; readonly sockets?: FoundSockets };
 
 /** Renames the units in a node's findings. If several get the same name, a running one is kept. */
-export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
+export const renameUnits = <T extends Findings>(findings: T, nameOf: (unit: UnitName) => UnitName): T => {
   const rename = <U extends { readonly unit: UnitName }>(item: U): U => ({
     ...item,
     unit: nameOf(item.unit),

@@ -1,12 +1,12 @@
 /** Distinguishes several groups of one program that use the same unit, such as two Patroni clusters. */
 
-import type { WrittenCheck } from '../config/topology/schema.ts';
-import { valuesOf } from '../model/checks/kinds.ts';
+import type { CheckDefinition } from '../config/topology/schema.ts';
+import { responseValues } from '../model/checks/kinds.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { type AskedNode, type ChosenCheck, targetOf, WAYS } from './chosen-check.ts';
+import { type ChosenCheck, PROBE_ROUTES, type ProbedMember, probeTargetOf } from './chosen-check.ts';
 import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 
@@ -14,39 +14,40 @@ import type { Group, Groups } from './group-units.ts';
  * A member's report of its group: the group's name, or the ids of its members. Members that share an id belong
  * together. Unlike connections and roles, this report does not change during a network partition.
  */
-export type GroupAnswer = { readonly name?: string; readonly ids: readonly string[] };
+export type GroupReport = { readonly name?: string; readonly ids: readonly string[] };
 
 /** By unit, the members that have answered, in the order of their first answers. */
-export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, GroupAnswer>>;
+export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, GroupReport>>;
 
 const MAX_LABEL_LENGTH = 40;
 
 /** Asks a member for its group; undefined without an answer. `portOf` maps a check's port to that on this node. */
-export const askGroup = async (
-  { name: service, known }: Pick<DraftService, 'name' | 'known'>,
+export const queryMemberGroup = async (
+  { name: service, software }: Pick<DraftService, 'name' | 'software'>,
   choices: readonly ChosenCheck[],
-  member: AskedNode,
+  member: ProbedMember,
   portOf: (port: number) => number,
   prober: Prober,
   signal: AbortSignal,
-): Promise<GroupAnswer | undefined> => {
-  const groupQuery = known?.group;
+): Promise<GroupReport | undefined> => {
+  const groupQuery = software?.group;
   if (groupQuery === undefined) return undefined;
-  const probe = (check: WrittenCheck) => prober.probe(targetOf(service, member, check), signal);
+  const probe = (check: CheckDefinition) => prober.probe(probeTargetOf(service, member, check), signal);
   if ('check' in groupQuery) {
     const check = choices.find((one) => one.check.id === groupQuery.check && !one.isOff)?.check;
     if (check === undefined || !('fields' in check)) return undefined;
     const fields = [{ name: groupQuery.field, role: 'info' as const }];
-    const { answer } = await probe({ ...check, port: portOf(check.port), fields });
-    const name = valuesOf(answer)?.[groupQuery.field];
+    const { response } = await probe({ ...check, port: portOf(check.port), fields });
+    const name = responseValues(response)?.[groupQuery.field];
     return typeof name === 'string' && name !== '' ? { name, ids: [name] } : undefined;
   }
   const { port, path } = groupQuery;
   const idPattern = new RegExp(groupQuery.member, 'gu');
-  for (const route of WAYS) {
+  for (const route of PROBE_ROUTES) {
     for (const kind of ['http', 'https'] as const) {
-      const { answer } = await probe({ id: 'members', kind, port, path, ...route });
-      const ids = answer?.kind === 'http' ? [...answer.body.matchAll(idPattern)].map(([text]) => text) : [];
+      const { response } = await probe({ id: 'members', kind, port, path, ...route });
+      const ids =
+        response?.kind === 'http' ? [...response.body.matchAll(idPattern)].map(([text]) => text) : [];
       if (ids.length > 0) return { ids };
     }
   }
@@ -60,7 +61,7 @@ type MemberGroup = {
 };
 
 /** Groups the members that share an id. The groups are in the order of their first answers. */
-const groupsAmong = (reports: ReadonlyMap<NodeName, GroupAnswer>): readonly MemberGroup[] => {
+const groupsAmong = (reports: ReadonlyMap<NodeName, GroupReport>): readonly MemberGroup[] => {
   let groups: readonly MemberGroup[] = [];
   for (const [node, { ids, name }] of reports) {
     const matchingGroups = groups.filter((group) => ids.some((idPattern) => group.ids.has(idPattern)));
@@ -116,8 +117,8 @@ export const withMemberships = (draft: Draft, memberships: Memberships): Draft =
       ({ nodes, ids }) => nodes.length > 1 || ids.size > 1,
     );
     const withMembers: DraftService =
-      reports.length === 0 ? service : { ...service, answering: reports.map(([node]) => node) };
-    return formsGroup ? { ...withMembers, isApart: false } : withMembers;
+      reports.length === 0 ? service : { ...service, respondingNodes: reports.map(([node]) => node) };
+    return formsGroup ? { ...withMembers, hasUnconnectedMembers: false } : withMembers;
   }),
 });
 

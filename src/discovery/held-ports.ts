@@ -8,8 +8,8 @@ import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { probeFailure } from '../observe/checks/failure.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { Lines } from '../observe/systemd/parts.ts';
-import { queueContentOf, waitingProbesOf } from '../observe/systemd/unused-ports.ts';
+import type { Lines } from '../observe/collect/parts.ts';
+import { queueContentOf, waitingProbesOf } from '../observe/sockets/unused-ports.ts';
 import type { ChosenCheck } from './chosen-check.ts';
 
 /** A program gets about two seconds to accept the connection. */

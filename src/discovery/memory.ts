@@ -6,18 +6,18 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { portSchema, shortNameSchema } from '../config/topology/fields.ts';
-import { knownSoftware } from '../config/topology/known.ts';
+import { knownSoftware } from '../config/topology/known-software.ts';
 import { isUnitPattern } from '../config/topology/names.ts';
-import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
-import { MANAGER_NAMES, MANAGERS } from '../model/managers.ts';
+import { type CheckDefinition, checkSchema } from '../config/topology/schema.ts';
+import { MANAGER_NAMES, MANAGERS } from '../model/cluster-managers.ts';
 import { systemdName } from '../model/topology/service-units.ts';
-import { isInactive, isRunning } from '../model/unit.ts';
+import { isInactive, isRunning } from '../model/unit-state.ts';
 import type { ChosenCheck } from './chosen-check.ts';
+import { isDaemon } from './classify-units.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
-import { withEarlierPorts } from './doors.ts';
 import type { DraftService } from './draft.ts';
-import { isDaemon } from './intent.ts';
-import { placeholderUnit, seenPortSchema } from './node-answers.ts';
+import { mergeSavedPorts } from './entry-points.ts';
+import { placeholderUnit, seenPortSchema } from './node-queries.ts';
 
 /** `seenMs` is the last time that a node reported the entry, in ms since the epoch. */
 const serviceSchema = z.object({
@@ -37,7 +37,7 @@ const serviceSchema = z.object({
   needs: z.array(z.object({ id: z.string(), isHere: z.boolean(), seenMs: z.number() })),
   checks: z.array(
     z.object({
-      check: z.custom<WrittenCheck>((check) => checkSchema.safeParse(check).success),
+      check: z.custom<CheckDefinition>((check) => checkSchema.safeParse(check).success),
       isVoter: z.literal(true).optional(),
     }),
   ),
@@ -65,10 +65,10 @@ const recentServices = (memory: Memory | undefined, nowMs: number): ReadonlyMap<
 };
 
 /** The check only connects or requests a page, or known software has the same one. No command comes from the memory. */
-const isHarmless = (check: WrittenCheck, { known }: DraftService): boolean => {
-  const withoutAddress = (other: WrittenCheck) => ({ ...other, port: 0, host: '' });
+const isHarmless = (check: CheckDefinition, { software }: DraftService): boolean => {
+  const withoutAddress = (other: CheckDefinition) => ({ ...other, port: 0, host: '' });
   if (['tcp', 'http', 'https'].includes(check.kind)) return true;
-  return (known?.checks ?? []).some((other) =>
+  return (software?.checks ?? []).some((other) =>
     isDeepStrictEqual(withoutAddress(other), withoutAddress(check)),
   );
 };
@@ -121,10 +121,10 @@ const hiddenServices = (
   [...savedServices].flatMap((saved): DraftService | [] => {
     const { id, name, unit, program, description, manager, nodes } = saved;
     const placeholder = placeholderUnit(unit, description);
-    const isFound = discovery.draft.services.some((one) => one.name === name || one.unit.unit === unit);
+    const isDiscovered = discovery.draft.services.some((one) => one.name === name || one.unit.unit === unit);
     if (
       placeholder === undefined ||
-      isFound ||
+      isDiscovered ||
       !nodes.some(({ node }) => isExpectedOn(discovery, saved, node))
     )
       return [];
@@ -133,12 +133,12 @@ const hiddenServices = (
       id,
       name,
       unit: { ...placeholder, program, manager },
-      known,
+      software: known,
       ports: new Map(),
       localPorts: [],
       needs: new Map(),
       peerPorts: [],
-      isApart: false,
+      hasUnconnectedMembers: false,
     };
   });
 
@@ -176,7 +176,7 @@ const mergePorts = (
 };
 
 /** Returns true if a port that used to answer this check now looks like that of a hung program. */
-const hasFallenBack = ({ kind, port }: WrittenCheck, currentChecks: readonly ChosenCheck[]): boolean => {
+const hasFallenBack = ({ kind, port }: CheckDefinition, currentChecks: readonly ChosenCheck[]): boolean => {
   if (currentChecks.some(({ check, isHeld }) => isHeld && check.port === port)) return true;
   const portChecks = currentChecks.filter(({ check, isOff }) => check.port === port && !isOff);
   const isPortOnly =
@@ -198,7 +198,8 @@ const addSavedChecks = (
   checks: SavedService['checks'],
 ) => {
   const savedChecks = checks.filter(({ check }) => isHarmless(check, service));
-  const containsId = (list: typeof checks, { id }: WrittenCheck) => list.some(({ check }) => check.id === id);
+  const containsId = (list: typeof checks, { id }: CheckDefinition) =>
+    list.some(({ check }) => check.id === id);
   const retainedChecks = currentChecks.filter(
     ({ check }) => check.kind !== 'tcp' || !containsId(savedChecks, check),
   );
@@ -238,8 +239,8 @@ const mergeMembers = (
   return {
     ...service,
     ports,
-    isApart: usesSavedGrouping ? saved.isApart : service.isApart,
-    areAlone: usesSavedGrouping ? saved.areAlone : service.areAlone,
+    hasUnconnectedMembers: usesSavedGrouping ? saved.isApart : service.hasUnconnectedMembers,
+    hasStandaloneMembers: usesSavedGrouping ? saved.areAlone : service.hasStandaloneMembers,
     peerPorts: areAllRunning || service.peerPorts.length > 0 ? service.peerPorts : (saved?.peerPorts ?? []),
   };
 };
@@ -314,8 +315,8 @@ const propertiesToSave = (
     description: unit.description,
     // The cluster manager's drop-in is removed when the unit stops.
     manager: unit.manager ?? (runsAnywhere ? undefined : saved?.manager),
-    isApart: service.isApart,
-    areAlone: service.areAlone,
+    isApart: service.hasUnconnectedMembers,
+    areAlone: service.hasStandaloneMembers,
     ...(peerPorts.length > 0 && { peerPorts }),
   };
 };
@@ -375,7 +376,7 @@ export const withMemory = (
     });
   }
   services.sort((a, b) => a.name.localeCompare(b.name));
-  const ports = withEarlierPorts(discovery, memory?.ports ?? [], nowMs);
+  const ports = mergeSavedPorts(discovery, memory?.ports ?? [], nowMs);
   return {
     found: { ...discovery, checks, ports, draft: { ...discovery.draft, services } },
     memory: { version: 1, ports, services: [...servicesToSave, ...unwatchedServices] },

@@ -1,13 +1,13 @@
 /** Derives dependencies from known software, connections, configuration files and `After=`. Pure. */
 
-import { baseName } from '../config/topology/known.ts';
+import { baseName } from '../config/topology/known-software.ts';
 import type { Need } from '../config/topology/schema.ts';
-import { closure } from '../model/topology/graph.ts';
-import { fits, systemdName } from '../model/topology/service-units.ts';
-import { backendsCalledBy, backendsWith, type ServedBackend, servedBackends } from './backends.ts';
-import { configurationOn } from './configuration.ts';
+import { transitiveClosure } from '../model/topology/graph.ts';
+import { matchesUnitPattern, systemdName } from '../model/topology/service-units.ts';
+import { backendsCalledBy, backendsWith, type ResolvedBackend, resolveBackends } from './backends.ts';
 import type { Draft, DraftService } from './draft.ts';
-import { isLoopback, type NodeFindings, placesOf } from './node-findings.ts';
+import { createAddressIndex, isLoopback, type NodeFindings } from './node-findings.ts';
+import { configurationOn } from './server-configuration.ts';
 
 /** A dependency on another service. `source` names the evidence, for a comment in the topology. */
 export type FoundNeed = { readonly need: Need; readonly source: string };
@@ -32,11 +32,11 @@ const shareNode = (service: DraftService, other: DraftService): boolean =>
   [...service.ports.keys()].some((node) => other.ports.has(node));
 
 const fromKnownSoftware: NeedSource = (service, services) =>
-  (service.known?.needs ?? []).flatMap((entry) => {
+  (service.software?.needs ?? []).flatMap((entry) => {
     const { unit, sameNode, guess } = typeof entry === 'string' ? { unit: entry } : entry;
     const matches = services.filter(
       (other) =>
-        (other.known?.units.includes(unit) || baseName(systemdName(other.unit.unit)) === unit) &&
+        (other.software?.units.includes(unit) || baseName(systemdName(other.unit.unit)) === unit) &&
         (!sameNode || shareNode(service, other)),
     );
     // If several services fit, it is unknown which one is used.
@@ -69,8 +69,8 @@ const socketOwner = (path: string, services: readonly DraftService[]): DraftServ
 
 /** An upstream is a guess, because a configuration names it whether or not requests are passed to it. */
 const fromConfiguration: NeedSource = (service, services, nodes) => {
-  if (service.known?.configuration === undefined) return [];
-  const { nodeAt } = placesOf(nodes);
+  if (service.software?.configuration === undefined) return [];
+  const { nodeAt } = createAddressIndex(nodes);
   const needs = [...service.ports.keys()].flatMap((node) =>
     (configurationOn(nodes, node, service)?.upstreams ?? []).flatMap(({ host = '', port = 80, path }) => {
       const target = path ? node : (nodeAt(node, host) ?? '');
@@ -90,7 +90,9 @@ const fromConfiguration: NeedSource = (service, services, nodes) => {
 const fromOrdering: NeedSource = (service, services) =>
   services
     .filter(
-      (other) => service.unit.after.some((unit) => fits(other.unit.unit, unit)) && shareNode(service, other),
+      (other) =>
+        service.unit.after.some((unit) => matchesUnitPattern(other.unit.unit, unit)) &&
+        shareNode(service, other),
     )
     .map(({ name }) => needOn(name, 'After=', { sameNode: true, guess: true }));
 
@@ -111,7 +113,7 @@ const SOURCES: readonly NeedSource[] = [
 const withBackends = (
   { need, source }: FoundNeed,
   service: DraftService,
-  balancers: ReadonlyMap<string, readonly ServedBackend[]>,
+  balancers: ReadonlyMap<string, readonly ResolvedBackend[]>,
 ): FoundNeed => {
   const serviceBackends = balancers.get(service.name) ?? [];
   const calleeBackends = balancers.get(need.service) ?? [];
@@ -138,19 +140,20 @@ export const needsIn = (
   const dependencies = new Map(services.map((service) => [service.name, required(service)]));
   const needs = new Map(services.map(({ name }): [string, FoundNeed[]] => [name, []]));
   const leadsTo = (from: string, to: string): boolean =>
-    closure([from], (name) => dependencies.get(name) ?? []).includes(to);
-  const { nodeAt } = placesOf(nodes);
+    transitiveClosure([from], (name) => dependencies.get(name) ?? []).includes(to);
+  const { nodeAt } = createAddressIndex(nodes);
   const balancers = new Map(
-    services.map((service) => [service.name, servedBackends(service, services, nodes, nodeAt)]),
+    services.map((service) => [service.name, resolveBackends(service, services, nodes, nodeAt)]),
   );
   const candidates = SOURCES.flatMap((source) =>
     services
-      .filter(({ known }) => !known?.observes || source === fromKnownSoftware)
+      .filter(({ software }) => !software?.observes || source === fromKnownSoftware)
       .flatMap((service) => source(service, services, nodes).map((foundNeed) => ({ service, ...foundNeed }))),
   );
   const balancerRank = ({ need }: FoundNeed): number => Math.sign(balancers.get(need.service)?.length ?? 0);
   for (const { service, ...foundNeed } of candidates.toSorted((a, b) => balancerRank(a) - balancerRank(b))) {
-    const [name, other] = [service.name, foundNeed.need.service];
+    const name = service.name;
+    const other = foundNeed.need.service;
     if (dependencies.get(name)?.includes(other) || leadsTo(other, name)) continue;
     dependencies.get(name)?.push(other);
     needs.get(name)?.push(withBackends(foundNeed, service, balancers));

@@ -1,10 +1,10 @@
 /** Defines what discovery has read from one node, and resolves addresses to nodes and listeners. Pure. */
 
-import { type KnownSoftware, knownSoftware } from '../config/topology/known.ts';
+import { type KnownSoftware, knownSoftware } from '../config/topology/known-software.ts';
 import type { NodeName } from '../model/inventory.ts';
-import type { HostPort } from '../observe/systemd/sockets.ts';
+import type { HostPort } from '../observe/sockets/sockets.ts';
 import type { FoundUnit } from './found-unit.ts';
-import type { FoundSockets, Listener } from './node-answers.ts';
+import type { FoundSockets, Listener } from './node-queries.ts';
 
 export type NodeFindings = {
   readonly node: NodeName;
@@ -29,10 +29,10 @@ export const isLoopback = (host: string): boolean => /^(?:127\.|::1$)/u.test(hos
 
 export const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
 
-export type AddressIndex = ReturnType<typeof placesOf>;
+export type AddressIndex = ReturnType<typeof createAddressIndex>;
 
 /** Finds the unit that a connection reaches, from the sockets of all nodes. */
-export const placesOf = (nodes: readonly NodeFindings[]) => {
+export const createAddressIndex = (nodes: readonly NodeFindings[]) => {
   const currentAddresses = new Map(
     nodes.map(({ node, address, sockets }) => [node, new Set([address, ...(sockets?.addresses ?? [])])]),
   );
@@ -65,7 +65,7 @@ export const placesOf = (nodes: readonly NodeFindings[]) => {
     /** The node to which this address leads from a node; undefined for hosts that are not watched. */
     nodeAt,
     /** The listener that a connection from a node to this address reaches; undefined for hosts that are not watched. */
-    reached: (from: NodeName, { host, port }: HostPort) => {
+    listenerAt: (from: NodeName, { host, port }: HostPort) => {
       const node = nodeAt(from, host);
       const listener = listeners.get(`${node} ${host} ${port}`) ?? listeners.get(`${node} * ${port}`);
       return node === undefined || listener === undefined ? undefined : { node, listener };

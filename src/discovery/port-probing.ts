@@ -3,92 +3,102 @@
  * health. Known software has a description with default checks; for other programs, common paths are tried.
  */
 
-import type { KnownSoftware } from '../config/topology/known.ts';
-import { checkSchema, type WrittenCheck } from '../config/topology/schema.ts';
-import { readAnswer } from '../facts/answer.ts';
-import { HEALTH_PATHS, isFailureStatus, NO_PAGE, VAGUE_PATHS } from '../logs/own-requests.ts';
-import { isFrontPage, valuesOf } from '../model/checks/kinds.ts';
+import type { KnownSoftware } from '../config/topology/known-software.ts';
+import { type CheckDefinition, checkSchema } from '../config/topology/schema.ts';
+import { interpretResponse } from '../facts/health-response.ts';
+import {
+  AMBIGUOUS_HEALTH_PATHS,
+  HEALTH_PATHS,
+  isFailureStatus,
+  NONEXISTENT_PATH,
+} from '../logs/console-requests.ts';
+import { isFrontPage, responseValues } from '../model/checks/kinds.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import { raftRole } from '../model/votes.ts';
-import type { Ask } from './chosen-check.ts';
+import type { SendProbe } from './chosen-check.ts';
 
 /** Matches a body that reports health: a single word, a JSON status, or the health page of Rails. */
 const HEALTH_BODY =
   /^\W{0,3}(?:ok|pong|up)\W{0,3}$|^\{\s*"status": ?"(?:ok|up|pass|healthy)"|<body style="background-color: (?:green|red)"><\/body>/iu;
 
-const httpResponseOf = ({ answer }: ProbeResult) => (answer?.kind === 'http' ? answer : undefined);
+const httpResponseOf = ({ response }: ProbeResult) => (response?.kind === 'http' ? response : undefined);
 
 /** Returns the HTTP status, or 0 if there was no HTTP response. */
-export const statusOf = (result: ProbeResult): number => httpResponseOf(result)?.status ?? 0;
+export const probeHttpStatus = (result: ProbeResult): number => httpResponseOf(result)?.status ?? 0;
 
 /** A TLS port answers plain HTTP with 400, and a server may log each such request, so it is never chosen as a check. */
-export const isBadRequest = (result: ProbeResult): boolean => statusOf(result) === 400;
+export const isBadRequest = (result: ProbeResult): boolean => probeHttpStatus(result) === 400;
 
 /** Summarises a response, so that a change of its outcome or status shows. */
-export const summaryOf = (result: ProbeResult): string =>
-  `${result.ok ? 'ok' : result.failure.kind} ${statusOf(result)}`;
+export const probeSummary = (result: ProbeResult): string =>
+  `${result.ok ? 'ok' : result.failure.kind} ${probeHttpStatus(result)}`;
 
-export const protocolOf = ({ kind }: WrittenCheck): string => (/^(?:http|grpc)/u.test(kind) ? 'web' : kind);
+export const protocolOf = ({ kind }: CheckDefinition): string =>
+  /^(?:http|grpc)/u.test(kind) ? 'web' : kind;
 
 export const isProbeTimeout = (result: ProbeResult): boolean =>
   !result.ok && result.failure.kind === 'timeout';
 
 /** The server has returned the requested page, whatever that says about its health. */
-const isHttpOk = (result: ProbeResult): boolean => statusOf(result) === 200;
+const isHttpOk = (result: ProbeResult): boolean => probeHttpStatus(result) === 200;
 
 /** Detects a server that returns an empty page for every path when it is addressed by IP, whatever its sites do. */
 const isBlankForEveryPath = async (
-  check: WrittenCheck,
+  check: CheckDefinition,
   result: ProbeResult,
-  probe: Ask,
+  probe: SendProbe,
 ): Promise<boolean> => {
   const isEmpty = (probeResult: ProbeResult): boolean =>
     isHttpOk(probeResult) && httpResponseOf(probeResult)?.body === '';
   if (check.kind !== 'http' && check.kind !== 'https') return false;
-  return check.path === undefined && isEmpty(result) && isEmpty(await probe({ ...check, path: NO_PAGE }));
+  return (
+    check.path === undefined && isEmpty(result) && isEmpty(await probe({ ...check, path: NONEXISTENT_PATH }))
+  );
 };
 
 /** A failing page is still the right one, so that a check is also found during an incident. */
 const reportsFailure = (result: ProbeResult): boolean =>
-  isFailureStatus(statusOf(result)) ||
-  (result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status');
+  isFailureStatus(probeHttpStatus(result)) ||
+  (result.response?.kind === 'text' && !result.ok && result.failure.kind === 'status');
 
 /** The answer has the samples that the check reads, whatever their values are. */
-const hasSamples = (check: WrittenCheck, result: ProbeResult): boolean =>
+const hasSamples = (check: CheckDefinition, result: ProbeResult): boolean =>
   'samples' in check && !!check.samples && httpResponseOf(result)?.json?.[check.samples.name] !== undefined;
 
 /**
  * Returns true if the response comes from the expected program: it passes, fails in the expected way, or reports a
  * role, as a leaderless member does. A `line` check must pass, because only that selects the right one of several.
  */
-const identifiesProgram = (check: WrittenCheck, result: ProbeResult): boolean =>
+const identifiesProgram = (check: CheckDefinition, result: ProbeResult): boolean =>
   result.ok ||
   (check.kind !== 'line' &&
     (hasSamples(check, result) ||
       (reportsFailure(result) && !('samples' in check)) ||
-      (result.answer !== undefined && readAnswer(checkSchema.parse(check), result).raft !== undefined)));
+      (result.response !== undefined &&
+        interpretResponse(checkSchema.parse(check), result).raft !== undefined)));
 
-const withBothSchemes = (check: WrittenCheck): readonly WrittenCheck[] => {
+const withBothSchemes = (check: CheckDefinition): readonly CheckDefinition[] => {
   if (check.kind === 'http') return [check, { ...check, kind: 'https' }];
   return check.kind === 'https' ? [check, { ...check, kind: 'http' }] : [check];
 };
 
 /** A redirect, often to the server's own port for https, says nothing about the health of the page behind it. */
-const isRedirecting = (result: ProbeResult): boolean => statusOf(result) >= 300 && statusOf(result) < 400;
+const isRedirecting = (result: ProbeResult): boolean =>
+  probeHttpStatus(result) >= 300 && probeHttpStatus(result) < 400;
 
 /** After a timeout, tests for HTTP with a malformed request. A web server rejects it even if its application hangs. */
-const isWebServer = async ({ kind, port }: WrittenCheck, probe: Ask): Promise<boolean> => {
+const isWebServer = async ({ kind, port }: CheckDefinition, probe: SendProbe): Promise<boolean> => {
   if (kind === 'https') return true;
-  const { answer } = await probe({ id: 'protocol', kind: 'line', port, send: 'plasmatop' });
-  return answer?.kind === 'text' && answer.body.startsWith('HTTP/');
+  const { response } = await probe({ id: 'protocol', kind: 'line', port, send: 'plasmatop' });
+  return response?.kind === 'text' && response.body.startsWith('HTTP/');
 };
 
 /** Returns true if a web check has timed out after connecting, on a port where the program is expected to serve it. */
 const isHangingPage = async (
-  defaultCheck: WrittenCheck,
-  variant: WrittenCheck,
+  defaultCheck: CheckDefinition,
+  variant: CheckDefinition,
   result: ProbeResult,
-  probe: Ask,
+  probe: SendProbe,
 ): Promise<boolean> => {
   const isSent = result.phases[variant.kind === 'https' ? 'tlsMs' : 'connectMs'] !== undefined;
   if (!isSent || !isProbeTimeout(result) || protocolOf(defaultCheck) !== 'web') return false;
@@ -98,21 +108,21 @@ const isHangingPage = async (
 
 /** Tries a check of known software on one port, with both HTTP schemes; undefined if the port does not serve it. */
 const tryCheckOnPort = async (
-  check: WrittenCheck,
+  check: CheckDefinition,
   port: number,
   software: KnownSoftware | undefined,
-  probe: Ask,
-): Promise<{ readonly check: WrittenCheck; readonly isRedirect: boolean } | undefined> => {
+  probe: SendProbe,
+): Promise<{ readonly check: CheckDefinition; readonly isRedirect: boolean } | undefined> => {
   for (const variant of withBothSchemes({ ...check, port })) {
     const result = await probe(variant);
     // A check that hangs must not move to another port, which would hide the fault.
     if (await isHangingPage(check, variant, result, probe)) return { check: variant, isRedirect: false };
     const mayBeWrongScheme =
-      isBadRequest(result) || (!identifiesProgram(variant, result) && statusOf(result) === 0);
+      isBadRequest(result) || (!identifiesProgram(variant, result) && probeHttpStatus(result) === 0);
     if (mayBeWrongScheme) continue;
     if (!identifiesProgram(variant, result) || (await isBlankForEveryPath(variant, result, probe)))
       return undefined;
-    if (software?.logsMissingPages && [403, 404].includes(statusOf(result))) return undefined;
+    if (software?.logsMissingPages && [403, 404].includes(probeHttpStatus(result))) return undefined;
     return { check: variant, isRedirect: isRedirecting(result) };
   }
   return undefined;
@@ -120,14 +130,14 @@ const tryCheckOnPort = async (
 
 /** Finds the port on which a known check responds or hangs. The default port is tried first; redirects come last. */
 export const locateKnownCheck = async (
-  check: WrittenCheck,
+  check: CheckDefinition,
   ports: readonly number[],
   software: KnownSoftware | undefined,
-  probe: Ask,
-): Promise<readonly WrittenCheck[]> => {
+  probe: SendProbe,
+): Promise<readonly CheckDefinition[]> => {
   const orderedPorts = ports.toSorted((a, b) => Number(b === check.port) - Number(a === check.port));
   if (check.kind === 'tcp') return orderedPorts.slice(0, 1).map((port) => ({ ...check, port }));
-  let firstRedirect: WrittenCheck | undefined;
+  let firstRedirect: CheckDefinition | undefined;
   for (const port of orderedPorts) {
     const match = await tryCheckOnPort(check, port, software, probe);
     if (match === undefined) continue;
@@ -139,19 +149,19 @@ export const locateKnownCheck = async (
 
 /** Whether this installation is one of those whose members vote. */
 export const isVotingInstallation = async (
-  check: WrittenCheck,
+  check: CheckDefinition,
   software: KnownSoftware | undefined,
-  probe: Ask,
+  probe: SendProbe,
 ): Promise<boolean> => {
   const votesIf = software?.votesIf;
   if (votesIf?.check !== check.id || !('fields' in check)) return false;
   const { field, path, equals, exists } = votesIf;
-  const { ok, answer } = await probe({
+  const { ok, response } = await probe({
     ...check,
     ...(path !== undefined && { path }),
     fields: [...(check.fields ?? []), { name: field, role: 'info' }],
   });
-  const value = valuesOf(answer)?.[field];
+  const value = responseValues(response)?.[field];
   if (exists) return value !== undefined;
   // An installation that does not say how it keeps its data may need a majority.
   return equals === undefined ? ok && value === undefined : (value ?? equals) === equals;
@@ -173,21 +183,21 @@ const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
 };
 
 const isAboutHealth = (result: ProbeResult): boolean =>
-  statusOf(result) === 503 || HEALTH_BODY.test(httpResponseOf(result)?.body ?? '');
+  probeHttpStatus(result) === 503 || HEALTH_BODY.test(httpResponseOf(result)?.body ?? '');
 
 /** Tries the usual health paths. `missingPage` is the server's response for a path that does not exist. */
 const searchHealthPaths = async (
-  checkForPath: (path: string) => WrittenCheck,
+  checkForPath: (path: string) => CheckDefinition,
   missingPage: ProbeResult,
-  probe: Ask,
-): Promise<readonly WrittenCheck[]> => {
-  for (const path of [...HEALTH_PATHS, ...VAGUE_PATHS]) {
+  probe: SendProbe,
+): Promise<readonly CheckDefinition[]> => {
+  for (const path of [...HEALTH_PATHS, ...AMBIGUOUS_HEALTH_PATHS]) {
     const result = await probe(checkForPath(path));
     // The server has answered for a missing page, so this page exists and hangs.
     if (isProbeTimeout(result) && HEALTH_PATHS.includes(path)) return [checkForPath(path)];
     // After 429 the server wants fewer requests. After a timeout, a later page would hide that this one hangs.
-    if (statusOf(result) === 429 || isProbeTimeout(result)) break;
-    if (VAGUE_PATHS.includes(path) && !isAboutHealth(result)) continue;
+    if (probeHttpStatus(result) === 429 || isProbeTimeout(result)) break;
+    if (AMBIGUOUS_HEALTH_PATHS.includes(path) && !isAboutHealth(result)) continue;
     if (isHttpOk(result) || (reportsFailure(result) && !reportsFailure(missingPage)))
       return [{ ...checkForPath(path), ...fieldsIn(result) }];
   }
@@ -195,10 +205,10 @@ const searchHealthPaths = async (
 };
 
 /** Searches the usual paths for the health page of an unknown program. */
-export const findHealthPage = async (port: number, probe: Ask): Promise<readonly WrittenCheck[]> => {
+export const findHealthPage = async (port: number, probe: SendProbe): Promise<readonly CheckDefinition[]> => {
   for (const kind of ['http', 'https'] as const) {
-    const checkForPath = (path: string): WrittenCheck => ({ id: 'health', kind, port, path });
-    const missingPage = await probe(checkForPath(NO_PAGE));
+    const checkForPath = (path: string): CheckDefinition => ({ id: 'health', kind, port, path });
+    const missingPage = await probe(checkForPath(NONEXISTENT_PATH));
     if (isHttpOk(missingPage)) return [];
     if (httpResponseOf(missingPage) !== undefined) return searchHealthPaths(checkForPath, missingPage, probe);
   }

@@ -8,22 +8,22 @@ import { remoteCommand } from '../model/text/shell-quote.ts';
 import { systemdName, unitSet } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { linesOf } from '../observe/systemd/parts.ts';
-import { ABANDONED_COMMAND } from '../observe/systemd/unused-ports.ts';
-import { chooseAmong } from './choose-checks.ts';
+import { linesOf } from '../observe/collect/parts.ts';
+import { ABANDONED_COMMAND } from '../observe/sockets/unused-ports.ts';
+import { chooseChecksAmongMembers } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { chooseSites } from './choose-sites.ts';
-import { type AskedNode, type ChosenCheck, targetOf } from './chosen-check.ts';
-import { markClosed, withOddOneOut } from './closed-ports.ts';
-import { type DiscoveryResult, modelNode, portsInstead } from './discovery-result.ts';
+import { type ChosenCheck, type ProbedMember, probeTargetOf } from './chosen-check.ts';
+import { exposeSoleBlockedService, markClosedPorts } from './closed-ports.ts';
+import { type DiscoveryResult, portOverrides, referenceNode } from './discovery-result.ts';
 import type { DiscoveryState } from './discovery-state.ts';
 import { currentDiscoveryResult, currentFindings } from './discovery-state.ts';
-import { portKey, portsIn, tryPort } from './doors.ts';
 import type { DraftService } from './draft.ts';
-import { askGroup, type GroupAnswer } from './groups.ts';
+import { entryPointCandidates, portKey, probeCandidatePort } from './entry-points.ts';
+import { type GroupReport, queryMemberGroup } from './groups.ts';
 import { avoidingHeldPorts } from './held-ports.ts';
-import type { SeenPort } from './node-answers.ts';
-import { summaryOf } from './port-probing.ts';
+import type { SeenPort } from './node-queries.ts';
+import { probeSummary } from './port-probing.ts';
 import { runAndParse } from './read-nodes.ts';
 import { isBooting } from './settling.ts';
 
@@ -42,7 +42,7 @@ const proberFor = (
 };
 
 /** Returns the nodes that run the service. */
-const membersOf = (state: DiscoveryState, service: DraftService): readonly AskedNode[] =>
+const membersOf = (state: DiscoveryState, service: DraftService): readonly ProbedMember[] =>
   currentFindings(state)
     .filter(({ node }) => service.ports.has(node))
     .map(({ node, address }) => ({
@@ -54,17 +54,17 @@ const membersOf = (state: DiscoveryState, service: DraftService): readonly Asked
 /** Queries each member for its group, such as its Patroni cluster, unless it has been queried already. */
 const queryGroups = async (state: DiscoveryState, service: DraftService): Promise<void> => {
   const { options, checks, memberships, failedGroupQueries } = state;
-  const { name, unit, ports, isUnplaced } = service;
-  if (service.known?.group === undefined || (ports.size < 2 && !isUnplaced)) return;
-  const groupByNode = memberships.get(unit.unit) ?? new Map<NodeName, GroupAnswer>();
+  const { name, unit, ports, isGroupUnknown } = service;
+  if (service.software?.group === undefined || (ports.size < 2 && !isGroupUnknown)) return;
+  const groupByNode = memberships.get(unit.unit) ?? new Map<NodeName, GroupReport>();
   const members = membersOf(state, service).filter(
     ({ node }) => !groupByNode.has(node) && !failedGroupQueries.has(`${node} ${unit.unit}`),
   );
   const responses = await Promise.all(
     members.map((member) => {
-      const overrides = portsInstead(service, member.node, checks);
+      const overrides = portOverrides(service, member.node, checks);
       const portOf = (port: number): number => overrides?.get(port) ?? port;
-      return askGroup(
+      return queryMemberGroup(
         service,
         checks.get(name) ?? [],
         member,
@@ -104,24 +104,26 @@ const mergeSiteChecks = (
 const probeForChecks = async (
   state: DiscoveryState,
   service: DraftService,
-  firstMember: AskedNode,
-  members: readonly AskedNode[],
+  firstMember: ProbedMember,
+  members: readonly ProbedMember[],
 ): Promise<readonly ChosenCheck[]> => {
   const { signal } = state.options;
   const prober = proberFor(state, service.unit.unit);
-  const probedService: DraftService = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
+  const probedService: DraftService = service.software?.hasNoChecks
+    ? { ...service, software: undefined }
+    : service;
   const choosePortChecks = (portProber: Prober) =>
-    chooseAmong(probedService, firstMember, members, portProber, signal);
+    chooseChecksAmongMembers(probedService, firstMember, members, portProber, signal);
   const listQueues = (node: NodeName) =>
     runAndParse(state.options, node, remoteCommand(ABANDONED_COMMAND), linesOf);
   const [siteChecks, portChecks] = await Promise.all([
     chooseSites(service, members, currentFindings(state), (member, check) =>
-      prober.probe(targetOf(service.name, member, check), signal),
+      prober.probe(probeTargetOf(service.name, member, check), signal),
     ),
     // An unknown program may hold a port only as a lock. If known software accepts no connections, it hangs.
-    service.known ? choosePortChecks(prober) : avoidingHeldPorts(prober, listQueues, choosePortChecks),
+    service.software ? choosePortChecks(prober) : avoidingHeldPorts(prober, listQueues, choosePortChecks),
   ]);
-  const networkChecks = await markClosed(
+  const networkChecks = await markClosedPorts(
     service,
     firstMember.node,
     mergeSiteChecks(siteChecks, portChecks),
@@ -143,9 +145,9 @@ const shouldReplace = (oldChecks: readonly ChosenCheck[], newChecks: readonly Ch
 const updateChecks = async (state: DiscoveryState, service: DraftService): Promise<void> => {
   const { name } = service;
   const members = membersOf(state, service);
-  const firstMember = members.find(({ node }) => node === modelNode(service));
+  const firstMember = members.find(({ node }) => node === referenceNode(service));
   // Each node of a web server may serve other sites.
-  const webServerNodes = service.known?.configuration ? service.ports.keys() : [];
+  const webServerNodes = service.software?.configuration ? service.ports.keys() : [];
   const targets = new Set([...[...service.ports.values()].flat(), ...webServerNodes]);
   const earlierTargets = state.probedTargets.get(name);
   if (firstMember === undefined || (earlierTargets !== undefined && targets.isSubsetOf(earlierTargets)))
@@ -160,14 +162,14 @@ export const retryProvisionalChecks = async (state: DiscoveryState, service: Dra
   const { name, unit } = service;
   const hasChanged = async ({ check, response }: ChosenCheck): Promise<boolean> => {
     const member = membersOf(state, service).find(
-      ({ node }) => node === (check.nodes?.[0] ?? modelNode(service)),
+      ({ node }) => node === (check.nodes?.[0] ?? referenceNode(service)),
     );
     if (response === undefined || member === undefined) return true;
     const result = await proberFor(state, unit.unit).probe(
-      targetOf(name, member, check),
+      probeTargetOf(name, member, check),
       state.options.signal,
     );
-    return summaryOf(result) !== response;
+    return probeSummary(result) !== response;
   };
   const provisionalChecks = (state.checks.get(name) ?? []).filter(({ isProvisional }) => isProvisional);
   if (!(await Promise.all(provisionalChecks.map(hasChanged))).includes(true)) return;
@@ -182,11 +184,12 @@ const updateSeenPorts = async (
 ): Promise<readonly SeenPort[]> => {
   const { options, seenPorts } = state;
   const ignoredUnits = unitSet(options.ignored?.() ?? []);
-  const updates = portsIn(discovery).map(async (candidate) => {
+  const updates = entryPointCandidates(discovery).map(async (candidate) => {
     const { node, unit, isCalled } = candidate;
     const key = portKey(candidate);
     const port =
-      seenPorts.get(key) ?? (await tryPort(candidate, proberFor(state, unit, node), options.signal));
+      seenPorts.get(key) ??
+      (await probeCandidatePort(candidate, proberFor(state, unit, node), options.signal));
     seenPorts.set(key, { ...port, node, isCalled: port.isCalled || isCalled });
   });
   await Promise.all(updates);
@@ -207,5 +210,5 @@ export const probeServices = async (
   await Promise.all(discovery.draft.services.map((service) => updateChecks(state, service)));
   // A port that is open only during the boot must not be reported as closed afterwards.
   const ports = discovery.nodes.some(isBooting) ? [] : await updateSeenPorts(state, { ...discovery, checks });
-  return { ...discovery, ports, checks: withOddOneOut(discovery.draft.services, checks) };
+  return { ...discovery, ports, checks: exposeSoleBlockedService(discovery.draft.services, checks) };
 };

@@ -1,13 +1,19 @@
 /** Sends the probes with which discovery examines one service on one node, and records what they have shown. */
 
-import type { WrittenCheck } from '../config/topology/schema.ts';
+import type { CheckDefinition } from '../config/topology/schema.ts';
 import type { ProbeResult } from '../model/observation.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { type Ask, type AskedNode, type ProbeRoute, routesToPort, targetOf } from './chosen-check.ts';
+import {
+  type ProbedMember,
+  type ProbeRoute,
+  probeTargetOf,
+  routesToPort,
+  type SendProbe,
+} from './chosen-check.ts';
 import type { DraftService } from './draft.ts';
-import { isProbeTimeout, statusOf } from './port-probing.ts';
+import { isProbeTimeout, probeHttpStatus } from './port-probing.ts';
 
-const requestKey = ({ id, kind, port }: WrittenCheck): string => `${id} ${kind} ${port}`;
+const requestKey = ({ id, kind, port }: CheckDefinition): string => `${id} ${kind} ${port}`;
 
 export class ProbeSession {
   /** For each port that accepts connections, the route that reaches it: direct, or over ssh. */
@@ -15,23 +21,23 @@ export class ProbeSession {
   /** The ports that timed out even when probed from their own node, or after they had accepted the connection. */
   readonly timedOutPorts = new Set<number>();
   /** The checks that got HTTP 401, by id. */
-  readonly unauthorisedChecks = new Map<string, WrittenCheck>();
+  readonly unauthorisedChecks = new Map<string, CheckDefinition>();
   /** Some request, other than a bare TCP connection, has ended without a timeout. */
   hasResponded = false;
   hasUntrustedCertificate = false;
   readonly #service: DraftService;
-  readonly #send: Ask;
+  readonly #send: SendProbe;
   readonly #lastResults = new Map<string, ProbeResult>();
   /** By `KIND PORT`: the failures that are returned instead of sending such a request again. */
   readonly #cachedFailures = new Map<string, ProbeResult>();
 
-  constructor(service: DraftService, member: AskedNode, prober: Prober, signal: AbortSignal) {
+  constructor(service: DraftService, member: ProbedMember, prober: Prober, signal: AbortSignal) {
     this.#service = service;
-    this.#send = (check) => prober.probe(targetOf(service.name, member, check), signal);
+    this.#send = (check) => prober.probe(probeTargetOf(service.name, member, check), signal);
   }
 
   /** Sends a check as it is. */
-  readonly probe: Ask = async (check) => {
+  readonly probe: SendProbe = async (check) => {
     const result = await this.#send(check);
     const hasReachedNode = result.fromNode !== undefined || result.phases.connectMs !== undefined;
     if (hasReachedNode && isProbeTimeout(result)) this.timedOutPorts.add(check.port);
@@ -41,15 +47,17 @@ export class ProbeSession {
   };
 
   /** Sends a check over the route that `findReachablePorts` has found for its port. */
-  readonly probeOverRoute: Ask = async (check) => {
+  readonly probeOverRoute: SendProbe = async (check) => {
     const key = `${check.kind} ${check.port}`;
     const cachedFailure = this.#cachedFailures.get(key);
     if (cachedFailure !== undefined) return cachedFailure;
     const result = await this.probe(this.withRoute(check));
     // A load balancer's port without HTTP may lead to a database, so it is not probed again.
-    if (this.#service.known?.balances && result.answer === undefined) this.#cachedFailures.set(key, result);
+    if (this.#service.software?.balances && result.response === undefined)
+      this.#cachedFailures.set(key, result);
     this.hasUntrustedCertificate ||= !result.ok && result.failure.kind === 'tls-untrusted';
-    if (!result.ok && statusOf(result) === 401) this.unauthorisedChecks.set(check.id, this.withRoute(check));
+    if (!result.ok && probeHttpStatus(result) === 401)
+      this.unauthorisedChecks.set(check.id, this.withRoute(check));
     return result;
   };
 
@@ -65,11 +73,11 @@ export class ProbeSession {
     return [...this.routes.keys()];
   }
 
-  withRoute(check: WrittenCheck): WrittenCheck {
+  withRoute(check: CheckDefinition): CheckDefinition {
     return { ...check, ...this.routes.get(check.port) };
   }
 
-  lastResultOf(check: WrittenCheck): ProbeResult | undefined {
+  lastResultOf(check: CheckDefinition): ProbeResult | undefined {
     return this.#lastResults.get(requestKey(check));
   }
 }

@@ -3,26 +3,26 @@
 import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitSet } from '../model/topology/service-units.ts';
-import { shellOn } from '../observe/systemd/shell.ts';
-import { withConfigurations } from './configuration.ts';
+import { shellOn } from '../observe/collect/shell.ts';
 import type { DiscoverOptions, DiscoveryState, NodeToDiscover } from './discovery-state.ts';
 import { currentFindings } from './discovery-state.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { isCounted, joined } from './later.ts';
-import type { Ends } from './node-answers.ts';
+import { isCounted, mergeConnections } from './merge-results.ts';
+import type { NodeFindings } from './node-findings.ts';
+import type { ConnectionEnds } from './node-queries.ts';
 import {
   connectionsLine,
-  openPort,
+  openPortEntry,
   parseConnections,
   parseSockets,
   parseUnits,
   parseUserUnits,
-  runningUnit,
   socketsLine,
+  unitStateEntry,
   unitsLine,
   userUnitsLine,
-} from './node-answers.ts';
-import type { NodeFindings } from './node-findings.ts';
+} from './node-queries.ts';
+import { withConfigurations } from './server-configuration.ts';
 
 /** The timeout of a command, including the login. Some hosts have hundreds of units. */
 const COMMAND_TIMEOUT_MS = 15_000;
@@ -39,14 +39,14 @@ export const ROUNDS_PER_REFRESH = 5;
 
 /** Runs a command and parses its output; undefined if that is incomplete. Without `isShared`, it gets its own session. */
 export const runAndParse = async <T>(
-  { link, signal }: DiscoverOptions,
+  { connection, signal }: DiscoverOptions,
   node: NodeName,
   commandLine: string,
   parse: (text: string) => T,
   { isShared = true } = {},
 ) => {
   const limits = { timeoutMs: COMMAND_TIMEOUT_MS, maxBytes: MAX_OUTPUT_BYTES };
-  const output = await link(node)?.runLine(commandLine, { ...limits, signal, isShared });
+  const output = await connection(node)?.runLine(commandLine, { ...limits, signal, isShared });
   if (output?.ok !== true || output.truncated) return undefined;
   const isLong = output.stdout.length > SHORT_BYTES;
   const parsed = tryRead(() => parse(output.stdout), isLong, PARSE_TIMEOUT_MS);
@@ -58,7 +58,7 @@ export const readNodeUnits = async (
   options: DiscoverOptions,
   node: NodeName,
 ): Promise<readonly FoundUnit[] | undefined> => {
-  const { link, signal } = options;
+  const { connection, signal } = options;
   // The slow command comes last. Short commands queued behind it would stop waiting and open their own sessions.
   const [userUnits = [], systemUnits] = await Promise.all([
     runAndParse(options, node, userUnitsLine, parseUserUnits),
@@ -66,7 +66,7 @@ export const readNodeUnits = async (
   ]);
   const ignoredUnits = unitSet(options.ignored?.() ?? []);
   const units = systemUnits && [...systemUnits, ...userUnits].filter(({ unit }) => !ignoredUnits.has(unit));
-  const nodeConnection = link(node);
+  const nodeConnection = connection(node);
   if (units === undefined || nodeConnection === undefined) return units;
   return withConfigurations(
     shellOn(nodeConnection, { timeoutMs: COMMAND_TIMEOUT_MS, signal, isShared: true }),
@@ -84,7 +84,7 @@ export const readNodeFindings = async (
 ): Promise<NodeFindings | undefined> => {
   const [sockets, units] = await Promise.all([readNodeSockets(options, name), readNodeUnits(options, name)]);
   if (units === undefined) return undefined;
-  const running = sockets && new Set([...units.map(runningUnit), ...[...sockets.open].map(openPort)]);
+  const running = sockets && new Set([...units.map(unitStateEntry), ...[...sockets.open].map(openPortEntry)]);
   const findings = { node: name, address, units, sockets, running, hidesSockets: sockets === undefined };
   findingsByNode.set(name, findings);
   return findings;
@@ -124,13 +124,13 @@ export const sampleConnections = async (
   }
   // Connections are useless if ss cannot show which unit owns a socket.
   if (sockets.listeners === undefined) return;
-  const isNew = (ends: Ends): boolean => !isCounted(state.countedRoutes, ends);
+  const isNew = (ends: ConnectionEnds): boolean => !isCounted(state.countedRoutes, ends);
   if (round % ROUNDS_PER_REFRESH === ROUNDS_PER_REFRESH - 1) {
     const latestSockets = await readNodeSockets(options, node);
     if (latestSockets === undefined) return;
-    const closed = joined(sockets.closed, latestSockets.closed.filter(isNew));
+    const closed = mergeConnections(sockets.closed, latestSockets.closed.filter(isNew));
     // The listeners stay as they were: a service that has stopped since then belongs to the cluster, too.
-    const connections = joined(sockets.connections, latestSockets.connections.filter(isNew));
+    const connections = mergeConnections(sockets.connections, latestSockets.connections.filter(isNew));
     findingsByNode.set(node, { ...findings, sockets: { ...sockets, closed, connections } });
     return;
   }
@@ -141,6 +141,6 @@ export const sampleConnections = async (
     isShared: false,
   });
   if (sample === undefined) return;
-  const connections = joined(sockets.connections, sample.filter(isNew));
+  const connections = mergeConnections(sockets.connections, sample.filter(isNew));
   findingsByNode.set(node, { ...findings, sockets: { ...sockets, connections } });
 };

@@ -3,10 +3,10 @@
 import { hash } from 'node:crypto';
 import { inspect } from 'node:util';
 import * as z from 'zod';
-import { NO_OTHERS, readSafeText, saveState } from '../config/safe-file.ts';
-import { knownSoftware } from '../config/topology/known.ts';
+import { ONLY_SELF_AND_ROOT, readSafeText, saveState } from '../config/safe-file.ts';
+import { knownSoftware } from '../config/topology/known-software.ts';
 import { tryRead } from '../lib/try-read.ts';
-import { isFailureStatus, NO_PAGE } from '../logs/own-requests.ts';
+import { isFailureStatus, NONEXISTENT_PATH } from '../logs/console-requests.ts';
 import type { CheckTarget } from '../model/inventory.ts';
 import { isJsonObject } from '../model/json.ts';
 import type { ProbeResult } from '../model/observation.ts';
@@ -32,11 +32,11 @@ const GREETING_MS = 200;
 
 /** Server errors, timeouts and overload are temporary faults. So is a dropped connection on a program's usual port. */
 const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
-  const { answer } = result;
-  if (answer?.kind === 'http')
-    return answer.status >= 400 && answer.status !== 429 && !isFailureStatus(answer.status);
+  const { response } = result;
+  if (response?.kind === 'http')
+    return response.status >= 400 && response.status !== 429 && !isFailureStatus(response.status);
   const kind = result.ok ? undefined : result.failure.kind;
-  if (answer?.kind === 'text') return kind === 'body' && answer.json === undefined;
+  if (response?.kind === 'text') return kind === 'body' && response.json === undefined;
   return kind === 'no-tls' || kind === 'tls-untrusted' || (kind === 'protocol' && !isUsualPort);
 };
 
@@ -46,8 +46,14 @@ const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
  */
 const protocolTest = (target: CheckTarget): CheckTarget => ({
   ...target,
-  id: `${target.instance}#${NO_PAGE}`,
-  spec: { id: 'lines', kind: 'line', port: target.port, send: [`GET ${NO_PAGE} HTTP/1.0`, ''], fields: [] },
+  id: `${target.instance}#${NONEXISTENT_PATH}`,
+  spec: {
+    id: 'lines',
+    kind: 'line',
+    port: target.port,
+    send: [`GET ${NONEXISTENT_PATH} HTTP/1.0`, ''],
+    fields: [],
+  },
   greetingMs: GREETING_MS,
 });
 
@@ -56,8 +62,9 @@ const protocolTest = (target: CheckTarget): CheckTarget => ({
  * for TLS answers with a binary alert, or only closes the connection.
  */
 const ruledOutBy = (result: ProbeResult): readonly string[] => {
-  if (result.answer?.kind !== 'text') return !result.ok && result.failure.kind === 'protocol' ? ['http'] : [];
-  const { body } = result.answer;
+  if (result.response?.kind !== 'text')
+    return !result.ok && result.failure.kind === 'protocol' ? ['http'] : [];
+  const { body } = result.response;
   if (/^HTTP\/|<html/iu.test(body)) return [];
   return /[a-z]{4}/iu.test(body) ? ['http', 'https'] : ['http'];
 };
@@ -76,15 +83,15 @@ const sendLines = (probe: Probe, target: CheckTarget, send: readonly string[], s
 /** Sends HTTP only if the port answers an empty connection in HTTP. A TLS port cannot, so 443 and 8443 are exempt. */
 const probeIfHttp = async (probe: Probe, target: CheckTarget, signal: AbortSignal) => {
   if (target.port % 1000 === 443) return probe(target, signal);
-  const { answer, ...result } = await sendLines(probe, target, [], signal);
-  if (answer?.kind === 'text' && answer.body.startsWith('HTTP/')) return probe(target, signal);
+  const { response, ...result } = await sendLines(probe, target, [], signal);
+  if (response?.kind === 'text' && response.body.startsWith('HTTP/')) return probe(target, signal);
   return { failure: probeFailure('protocol', 'not HTTP'), ...result, ok: false } as const;
 };
 
 /** After a timeout: a web server that hangs answers a malformed request, or hangs again. Another program just closes. */
 const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult, signal: AbortSignal) => {
   if (first.ok || first.failure.kind !== 'timeout' || first.phases.tlsMs !== undefined) return false;
-  if (!target.id.endsWith(NO_PAGE) || first.phases.connectMs === undefined) return false;
+  if (!target.id.endsWith(NONEXISTENT_PATH) || first.phases.connectMs === undefined) return false;
   const second = await sendLines(probe, target, ['plasmatop'], signal);
   return !second.ok && second.failure.kind === 'protocol';
 };
@@ -94,7 +101,7 @@ const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult
  * restart of the unit or a change of `settings` makes it a new request. An invalid `file` counts as empty.
  */
 export const skipRejected = (probe: Probe, file: string, now: () => number, settings: () => unknown) => {
-  const content = readSafeText(file, NO_OTHERS, MAX_FILE_KIB);
+  const content = readSafeText(file, ONLY_SELF_AND_ROOT, MAX_FILE_KIB);
   const saved = tryRead(() => fileSchema.parse(new Map('text' in content ? JSON.parse(content.text) : [])));
   const rejections: z.infer<typeof fileSchema> = saved.ok ? saved.value : new Map();
   const keyOf = (target: CheckTarget, unit: FoundUnit | undefined): string => {
@@ -111,7 +118,7 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
   const saveRejection = (key: string, result: ProbeResult, earlierFirstMs = Infinity): void => {
     const firstMs = Math.min(now(), earlierFirstMs);
     // Repeated failed logins look like an attack, and a port keeps its protocol. Both get the longest pause at once.
-    const minPauseMs = result.answer?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
+    const minPauseMs = result.response?.kind === 'text' ? PAUSE.maxMs : PAUSE.minMs;
     const pauseMs = Math.min(PAUSE.maxMs, Math.max(minPauseMs, PAUSE.factor * (now() - firstMs)));
     rejections.set(key, { result, firstMs, untilMs: now() + pauseMs });
     for (const [oldKey, { untilMs }] of rejections)

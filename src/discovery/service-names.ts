@@ -3,12 +3,12 @@
 import { systemdName } from '../model/topology/service-units.ts';
 
 /** The names of services by their ids. */
-export type Names = ReadonlyMap<string, string>;
+export type ServiceNamesById = ReadonlyMap<string, string>;
 
 /** Gives each unit a unique name: `redis-server@cart.service` is `redis-server`, or `redis-server-cart` if needed. */
 export const assignServiceNames = (
   units: readonly string[],
-  existingNames: Names,
+  existingNames: ServiceNamesById,
   labelOf: (unit: string) => string | undefined,
 ): ReadonlyMap<string, string> => {
   const slug = (text: string): string =>
@@ -44,5 +44,8 @@ export const assignServiceNames = (
 };
 
 /** Names further units. The units in `existingNames` keep their names. */
-export const extendServiceNames = (existingNames: Names, units: readonly string[]): Names =>
+export const extendServiceNames = (
+  existingNames: ServiceNamesById,
+  units: readonly string[],
+): ServiceNamesById =>
   assignServiceNames([...existingNames.keys(), ...units], existingNames, () => undefined);

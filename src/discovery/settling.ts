@@ -3,10 +3,16 @@
  * provisional: ports and connections are missing, and others exist only for a moment. Pure.
  */
 
-import { hasFailed, isRunning } from '../model/unit.ts';
+import { hasFailed, isRunning } from '../model/unit-state.ts';
+import {
+  isDaemon,
+  isPulledInDaemon,
+  isServiceCandidate,
+  isWrittenByAdmin,
+  mayBeBootStep,
+} from './classify-units.ts';
 import type { DiscoveryResult } from './discovery-result.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { isCandidate, isDaemon, isPulledInDaemon, isWritten, mayBeStep } from './intent.ts';
 import type { NodeFindings } from './node-findings.ts';
 
 /**
@@ -16,16 +22,18 @@ import type { NodeFindings } from './node-findings.ts';
 export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
   units.some(
     (unit) =>
-      unit.isStartingAtBoot && unit.isPulledIn && (isCandidate(unit) || (mayBeStep(unit) && isWritten(unit))),
+      unit.isStartingAtBoot &&
+      unit.isPulledIn &&
+      (isServiceCandidate(unit) || (mayBeBootStep(unit) && isWrittenByAdmin(unit))),
   );
 
 /** Returns the node's steps that had failed when its units were last read. */
 export const failedSteps = ({ units }: NodeFindings): readonly FoundUnit[] =>
-  units.filter((unit) => mayBeStep(unit) && hasFailed(unit));
+  units.filter((unit) => mayBeBootStep(unit) && hasFailed(unit));
 
 /** The unit is meant to run all the time. */
 const shouldRun = (unit: FoundUnit): boolean =>
-  isCandidate(unit) && unit.triggers.length === 0 && (isDaemon(unit) || isPulledInDaemon(unit));
+  isServiceCandidate(unit) && unit.triggers.length === 0 && (isDaemon(unit) || isPulledInDaemon(unit));
 
 /** Returns true if every node has answered, every service is up, no step has failed, and every check has passed once. */
 export const isSettled = ({ nodes, silent, checks }: DiscoveryResult): boolean =>

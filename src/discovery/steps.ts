@@ -1,12 +1,12 @@
 /** Finds the boot steps of a cluster, and the service that each of them prepares. Pure. */
 
+import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { groupsOf } from '../model/pick.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
-import { closure } from '../model/topology/graph.ts';
-import { fits } from '../model/topology/service-units.ts';
+import { transitiveClosure } from '../model/topology/graph.ts';
+import { matchesUnitPattern } from '../model/topology/service-units.ts';
+import { isWrittenByAdmin, mayBeBootStep } from './classify-units.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { isWritten, mayBeStep } from './intent.ts';
 
 /** A one-shot unit that the boot runs to set a service up, or to join it to its group. */
 export type DraftStep = {
@@ -35,7 +35,7 @@ export const withRelationsOf = (unit: FoundUnit, copies: readonly FoundUnit[]): 
 };
 
 const refersTo = (from: FoundUnit, to: FoundUnit, relations: readonly Relation[]): boolean =>
-  relations.some((relation) => from[relation].some((name) => fits(to.unit, name)));
+  relations.some((relation) => from[relation].some((name) => matchesUnitPattern(to.unit, name)));
 
 const areRelated = (unit: FoundUnit, other: FoundUnit, relations: readonly Relation[] = RELATIONS): boolean =>
   refersTo(unit, other, relations) || refersTo(other, unit, relations);
@@ -45,7 +45,7 @@ const areRelated = (unit: FoundUnit, other: FoundUnit, relations: readonly Relat
  * in a service, or a service pulls it in.
  */
 const belongsToCluster = (unit: FoundUnit, services: readonly Service[]): boolean =>
-  isWritten(unit) || services.some((service) => areRelated(unit, service.unit, ['requires', 'wants']));
+  isWrittenByAdmin(unit) || services.some((service) => areRelated(unit, service.unit, ['requires', 'wants']));
 
 const nameParts = ({ unit }: FoundUnit): readonly string[] =>
   unit.replace(/\.service$/u, '').split(/[-_.@]/u);
@@ -66,7 +66,7 @@ const preparedService = (
   steps: readonly DraftStep[],
   services: readonly Service[],
 ): Service | undefined => {
-  const stepAndSuccessors = closure([unit], (earlierUnit) =>
+  const stepAndSuccessors = transitiveClosure([unit], (earlierUnit) =>
     steps.flatMap((other) => (refersTo(other.unit, earlierUnit, ['after']) ? other.unit : [])),
   );
   /** Scores the signs that the step prepares this service, the strongest first. */
@@ -91,11 +91,12 @@ export const stepsIn = (
   services: readonly Service[],
   namesFor: (units: readonly string[]) => ReadonlyMap<string, string>,
 ): readonly DraftStep[] => {
-  const isService = ({ unit }: FoundUnit): boolean => services.some((one) => fits(one.unit.unit, unit));
+  const isService = ({ unit }: FoundUnit): boolean =>
+    services.some((one) => matchesUnitPattern(one.unit.unit, unit));
   // A unit that is enabled only for the next boot or for the shutdown is no step. Otherwise the fix would run it.
   const instances = nodes.flatMap(({ node, units }) =>
     units
-      .filter((unit) => mayBeStep(unit) && unit.wasRequested && !isService(unit))
+      .filter((unit) => mayBeBootStep(unit) && unit.wasRequested && !isService(unit))
       .map((unit) => ({ node, unit })),
   );
   const merged = groupsOf(instances, ({ unit }) => unit.unit)

@@ -1,8 +1,8 @@
 /** Treats the interchangeable instances of a systemd template, called a pool, as one service. Pure. */
 
 import type { NodeName } from '../model/inventory.ts';
-import { renamed } from './group-units.ts';
-import { isCandidate } from './intent.ts';
+import { isServiceCandidate } from './classify-units.ts';
+import { renameUnits } from './group-units.ts';
 import type { NodeFindings } from './node-findings.ts';
 import { tcpListenersOf } from './node-findings.ts';
 
@@ -25,7 +25,7 @@ const haveDistinctPorts = (
  */
 const poolTemplates = (nodes: readonly NodeFindings[]): ReadonlySet<string> => {
   const instances = nodes.flatMap(({ node, units, sockets }) =>
-    units.filter(isCandidate).flatMap(({ unit }) => {
+    units.filter(isServiceCandidate).flatMap(({ unit }) => {
       const template = templateOf(unit);
       const name = unit.slice(template?.length).replace(/\.service$/u, '');
       const port = tcpListenersOf(unit, sockets)[0]?.port;
@@ -48,5 +48,5 @@ export const mergeTemplatePools = (nodes: readonly NodeFindings[]): readonly Nod
   if (templates.size === 0) return nodes;
   const poolOf = (unit: string): string =>
     templates.has(templateOf(unit) ?? '') ? `${templateOf(unit)}*.service` : unit;
-  return nodes.map((findings) => renamed(findings, poolOf));
+  return nodes.map((findings) => renameUnits(findings, poolOf));
 };

@@ -1,7 +1,7 @@
 /** Derives systemd's dependencies among the discovered services and steps, and the order of their boot. Pure. */
 
-import { closure } from '../model/topology/graph.ts';
-import { isPattern } from '../model/topology/service-units.ts';
+import { transitiveClosure } from '../model/topology/graph.ts';
+import { isUnitGlob } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { Draft } from './draft.ts';
 
@@ -14,7 +14,7 @@ const withoutCycles = (edges: readonly Edge[]): readonly Edge[] => {
   const targets = new Map<UnitName, readonly UnitName[]>();
   const targetsOf = (unit: UnitName) => targets.get(unit) ?? [];
   return edges.filter(({ from, to }) => {
-    if (targetsOf(from).includes(to) || closure([to], targetsOf).includes(from)) return false;
+    if (targetsOf(from).includes(to) || transitiveClosure([to], targetsOf).includes(from)) return false;
     targets.set(from, [...targetsOf(from), to]);
     return true;
   });
@@ -62,7 +62,7 @@ export const bootChain = (
 ): readonly UnitName[] => {
   const stepsOf = (service: string | undefined) => steps.filter((step) => step.service === service);
   const servicesWithSteps = services.filter(
-    ({ name, unit }) => stepsOf(name).length > 0 && !isPattern(unit.unit),
+    ({ name, unit }) => stepsOf(name).length > 0 && !isUnitGlob(unit.unit),
   );
   const members = new Set(
     [...servicesWithSteps.flatMap((service) => [service, ...stepsOf(service.name)]), ...steps].map(

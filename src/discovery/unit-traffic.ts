@@ -1,12 +1,12 @@
 /** Finds which units call which, from the open and recently closed TCP connections of all nodes. Pure. */
 
 import type { NodeName } from '../model/inventory.ts';
+import { isServiceCandidate } from './classify-units.ts';
 import type { FoundUnit } from './found-unit.ts';
-import { isCandidate } from './intent.ts';
 import { serversBehind } from './listeners.ts';
-import type { Ends, Listener } from './node-answers.ts';
 import type { AddressIndex, NodeFindings } from './node-findings.ts';
-import { isLoopback, placesOf, softwareOfUnit, tcpListenersOf } from './node-findings.ts';
+import { createAddressIndex, isLoopback, softwareOfUnit, tcpListenersOf } from './node-findings.ts';
+import type { ConnectionEnds, Listener } from './node-queries.ts';
 
 export type UnitTraffic = {
   /** How many connections were seen from one unit to another. */
@@ -33,7 +33,7 @@ type Callers = { readonly units: readonly string[]; readonly isGuess: boolean };
  */
 const shortLivedCallers = ({ units, sockets }: NodeFindings, port: number): Callers => {
   const unitsWhere = (predicate: (unit: FoundUnit) => boolean | undefined): readonly string[] =>
-    units.filter((unit) => isCandidate(unit) && predicate(unit)).map(({ unit }) => unit);
+    units.filter((unit) => isServiceCandidate(unit) && predicate(unit)).map(({ unit }) => unit);
   const mayUsePort = ({ configuration }: FoundUnit): boolean =>
     !configuration?.upstreams.length || configuration.upstreams.some((one) => (one.port ?? port) === port);
   const balancers = unitsWhere((unit) => softwareOfUnit(unit)?.balances && mayUsePort(unit));
@@ -55,7 +55,7 @@ const backendUnits = (
 ) => {
   const balancer = nodes.find((one) => one.node === node)?.units.find((one) => one.unit === unit);
   const servers = serversBehind(balancer?.configuration?.listeners, port);
-  return new Set(servers.flatMap((server) => addresses.reached(node, server)?.listener.unit ?? []));
+  return new Set(servers.flatMap((server) => addresses.listenerAt(node, server)?.listener.unit ?? []));
 };
 
 const addOpenConnections = (
@@ -66,8 +66,8 @@ const addOpenConnections = (
 ): void => {
   for (const { unit, local, peer } of sockets?.connections ?? []) {
     // This is the accepting end; the calling one is listed, too.
-    if (addresses.reached(node, local)?.listener.unit === unit) continue;
-    const server = addresses.reached(node, peer);
+    if (addresses.listenerAt(node, local)?.listener.unit === unit) continue;
+    const server = addresses.listenerAt(node, peer);
     if (server === undefined) continue;
     const { listener } = server;
     if (listener.unit !== unit) {
@@ -100,9 +100,9 @@ const isElecting = ({ units }: NodeFindings, id: string): boolean =>
 type CallingNode = NodeFindings & { readonly callersByPort: Map<number, Callers> };
 
 /** Finds the client and the server of a closed connection on `node`; undefined unless they are two watched nodes. */
-const clientAndServerOf = (node: NodeName, { local, peer }: Ends, addresses: AddressIndex) => {
-  const localServer = addresses.reached(node, local);
-  const server = localServer ?? addresses.reached(node, peer);
+const clientAndServerOf = (node: NodeName, { local, peer }: ConnectionEnds, addresses: AddressIndex) => {
+  const localServer = addresses.listenerAt(node, local);
+  const server = localServer ?? addresses.listenerAt(node, peer);
   const clientNode = localServer === undefined ? node : addresses.nodeAt(node, peer.host);
   if (server === undefined || clientNode === undefined || clientNode === server.node) return undefined;
   return { clientNode, server };
@@ -155,7 +155,7 @@ const addClosedConnections = (
 };
 
 export const unitTrafficOf = (nodes: readonly NodeFindings[]): UnitTraffic => {
-  const addresses = placesOf(nodes);
+  const addresses = createAddressIndex(nodes);
   const traffic: UnitTraffic = {
     needs: new Map(),
     peerPorts: new Map(),

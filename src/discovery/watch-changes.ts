@@ -9,9 +9,9 @@ import type { NodeName } from '../model/inventory.ts';
 import type { DiscoveryState } from './discovery-state.ts';
 import { currentFindings } from './discovery-state.ts';
 import type { DraftService } from './draft.ts';
-import { asReplacement, withLater } from './later.ts';
-import { openPort, parseRunning, runningLine, runningUnit } from './node-answers.ts';
+import { mergeNodeFindings, replaceNodeFindings } from './merge-results.ts';
 import type { NodeFindings } from './node-findings.ts';
+import { openPortEntry, parseRunning, runningLine, unitStateEntry } from './node-queries.ts';
 import { forgetFailedGroupQueries, retryProvisionalChecks } from './probe-services.ts';
 import {
   readNodeFindings,
@@ -41,7 +41,7 @@ const rereadNode = async (state: DiscoveryState, oldFindings: NodeFindings): Pro
   const { node, address } = oldFindings;
   const newFindings = await readNodeFindings(state, { name: node, address });
   if (newFindings === undefined) return;
-  state.findingsByNode.set(node, asReplacement(oldFindings, newFindings, isBooting(oldFindings)));
+  state.findingsByNode.set(node, replaceNodeFindings(oldFindings, newFindings, isBooting(oldFindings)));
   state.lastPolls.delete(node);
   markNodeChanged(state, node);
 };
@@ -64,7 +64,7 @@ export const pollNodeForChanges = async (state: DiscoveryState, findings: NodeFi
   const entries = await runAndParse(options, node, runningLine, parseRunning);
   if (entries === undefined) return;
   // A failed boot continues once its step is rerun.
-  if (failedSteps(findings).some((step) => !entries.has(runningUnit(step))))
+  if (failedSteps(findings).some((step) => !entries.has(unitStateEntry(step))))
     return rereadNode(state, findings);
 
   const lastPoll = lastPolls.get(node);
@@ -74,14 +74,14 @@ export const pollNodeForChanges = async (state: DiscoveryState, findings: NodeFi
   const hasDisappeared = (entry: string): boolean =>
     !entries.has(entry) && lastPoll?.entries.has(entry) !== false;
   state.hasChanges ||= [...seenPorts.values()].some(
-    (seenPort) => seenPort.node === node && hasDisappeared(openPort(seenPort.port)),
+    (seenPort) => seenPort.node === node && hasDisappeared(openPortEntry(seenPort.port)),
   );
   if (stableEntries.isSubsetOf(examined)) return;
 
   const [sockets, units] = await Promise.all([readNodeSockets(options, node), readNodeUnits(options, node)]);
   if (units === undefined) return;
   lastPolls.set(node, { entries, examined: stableEntries });
-  state.findingsByNode.set(node, withLater(findings, { units, sockets }, stableEntries));
+  state.findingsByNode.set(node, mergeNodeFindings(findings, { units, sockets }, stableEntries));
   markNodeChanged(state, node);
 };
 

@@ -6,7 +6,7 @@
 import type { HostFacts } from '../model/host.ts';
 import type { NodeUnits, UnitFacts } from '../model/observation.ts';
 import { isUserUnit } from '../model/topology/service-units.ts';
-import { isLoaded } from '../model/unit.ts';
+import { isLoaded } from '../model/unit-state.ts';
 
 /**
  * Corrects each unit's `needsReload` with the files that the host reports as changed. systemd misses a restored older

@@ -3,17 +3,17 @@
  * looks healthy, so one snapshot does not show it. Pure.
  */
 
+import { episodeIntervalMs, MAX_EPISODE_GAP_MS, seriesQuietMs } from '../model/fault-series.ts';
 import type { CrashSeries, LogLine, NodeUnits, UnitFacts } from '../model/observation.ts';
-import { APART_MS, everyMsOf, quietMsOf } from '../model/series.ts';
 import {
   awaitsAutoRestart,
-  endOf,
   hasFailed,
   isIdle,
   isInRestartDelay,
   isUp,
   RESTARTS_TO_LOOP,
-} from '../model/unit.ts';
+  unitEndOf,
+} from '../model/unit-state.ts';
 
 /** A unit whose crashes are less than this far apart does no work in between, ms. */
 const CRASH_LOOP_MS = 15_000;
@@ -27,9 +27,9 @@ const WORKING_AFTER_UNKNOWN_GAP_MS = 30_000;
  * counts as working, although it may crash again.
  */
 const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): CrashSeries | undefined => {
-  const everyMs = everyMsOf(series) ?? series.gapMs;
+  const everyMs = episodeIntervalMs(series) ?? series.gapMs;
   // If the time between crashes is not known, the journal may yet show it.
-  if (upMs >= (everyMs === undefined ? APART_MS : quietMsOf(everyMs))) return undefined;
+  if (upMs >= (everyMs === undefined ? MAX_EPISODE_GAP_MS : seriesQuietMs(everyMs))) return undefined;
   const isPaused =
     everyMs === undefined
       ? upMs >= WORKING_AFTER_UNKNOWN_GAP_MS
@@ -44,7 +44,8 @@ const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): Cra
  */
 const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
   const { restarts = 0, activeExitMs: lastMs, inactiveExitMs = 0, restartMs = Infinity } = unit;
-  if (lastMs === undefined || nowMs - lastMs >= APART_MS || restarts < RESTARTS_TO_LOOP) return undefined;
+  if (lastMs === undefined || nowMs - lastMs >= MAX_EPISODE_GAP_MS || restarts < RESTARTS_TO_LOOP)
+    return undefined;
   const hasFailedSince = !isUp(unit) && inactiveExitMs - lastMs >= 2 * restartMs;
   return hasFailedSince
     ? { restarts, count: 1, firstMs: lastMs, lastMs }
@@ -60,11 +61,11 @@ const continuedSeries = (unit: UnitFacts, previous: UnitFacts): CrashSeries | un
   // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
   if (isNewRun && restarts <= previousRestarts) return undefined;
   const isCrash = (isNewRun || isInRestartDelay(unit)) && activeExitMs !== undefined;
-  const end = isInRestartDelay(unit) ? endOf(unit) : series?.end;
+  const end = isInRestartDelay(unit) ? unitEndOf(unit) : series?.end;
   const countedRestarts = isNewRun ? restarts : previousRestarts;
   if (!isCrash || activeExitMs === series?.lastMs)
     return series && { ...series, restarts: countedRestarts, end };
-  const startsNewSeries = series === undefined || activeExitMs - series.lastMs > APART_MS;
+  const startsNewSeries = series === undefined || activeExitMs - series.lastMs > MAX_EPISODE_GAP_MS;
   return {
     restarts: countedRestarts,
     count: startsNewSeries ? 1 : series.count + 1,

@@ -3,33 +3,33 @@
  * remembered about a cluster. It computes no verdicts. Pure.
  */
 
-import { type AnswerName, mapAnswers, REPLACES } from '../model/answers.ts';
 import { COMMAND_INTERVAL_MS, isFrontPage } from '../model/checks/kinds.ts';
 import type { CheckFacts, ClockReading, ClusterFacts } from '../model/cluster.ts';
+import { buildLatestResults, REPLACES_PREVIOUS, type ResultName } from '../model/collector-results.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type {
-  AnswerObservation,
-  LinkState,
   NodeUnits,
   Observation,
   ProbeFailureKind,
   ProbeResult,
+  ResultObservation,
+  SshState,
   UnitFacts,
 } from '../model/observation.ts';
 import type { ProcessStats } from '../model/process-stats.ts';
-import { share } from '../model/share.ts';
-import { isAnswer, readAnswer } from './answer.ts';
+import { reuseIfEqual } from '../model/structural-sharing.ts';
 import { withChangedFiles } from './changed-files.ts';
 import { withoutStoppedSeries } from './crash-series.ts';
+import { interpretResponse, isWrongResponse } from './health-response.ts';
 import { withReading } from './host-samples.ts';
-import { clockSetBack } from './node-clock.ts';
-import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
+import { afterClockSetBack } from './node-clock.ts';
+import { mergeWithPreviousSnapshot, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */
 export const HISTORY_LENGTH = 60;
 
-/** The facts before the first poll. `observe` ignores checks and nodes that are not in `targets` and `nodes`. */
+/** The facts before the first poll. `applyObservations` ignores checks and nodes that are not in `targets` and `nodes`. */
 export const emptyFacts = (
   targets: readonly CheckTarget[],
   nodes: readonly { readonly name: NodeName }[],
@@ -41,11 +41,11 @@ export const emptyFacts = (
   ),
   units: new Map(),
   clocks: new Map(),
-  links: new Map(nodes.map((node) => [node.name, { state: 'none' }])),
+  connections: new Map(nodes.map((node) => [node.name, { state: 'none' }])),
   pushed: new Map(),
   conditions: new Map(),
   hosts: new Map(),
-  ...mapAnswers(() => new Map()),
+  ...buildLatestResults(() => new Map()),
 });
 
 /** A node and the route to it. With another ssh target or route it counts as a different machine. */
@@ -54,7 +54,7 @@ type NodeRoute = { readonly name: NodeName; readonly id?: string; readonly ssh?:
 type NodeChange = { readonly before: readonly NodeRoute[]; readonly now: readonly NodeRoute[] };
 
 /** The nodes that exist before and after the change, with the same ssh target. */
-export const stayingNodes = ({ before, now }: NodeChange): ReadonlySet<NodeName> =>
+export const unchangedNodeNames = ({ before, now }: NodeChange): ReadonlySet<NodeName> =>
   new Set(
     now.flatMap(({ name, id, ssh }) => {
       const previous = before.find((node) => node.name === name);
@@ -76,12 +76,12 @@ const requestOf = ({ spec, ...target }: CheckTarget) => {
 };
 
 /** Facts after a configuration change: kept for unchanged checks and nodes, empty for all others. */
-export const carriedFacts = (
+export const carryOverFacts = (
   facts: ClusterFacts,
   targets: readonly CheckTarget[],
   nodes: NodeChange,
 ): ClusterFacts => {
-  const unchangedNodes = stayingNodes(nodes);
+  const unchangedNodes = unchangedNodeNames(nodes);
   const forUnchangedNodes = <T>(byNode: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
     new Map([...byNode].filter(([name]) => unchangedNodes.has(name)));
   const blankFacts = emptyFacts(targets, nodes.now, facts.startedAtMs);
@@ -91,27 +91,27 @@ export const carriedFacts = (
       [...blankFacts.checks].map(([id, blankCheck]) => {
         const previous = facts.checks.get(id);
         if (previous === undefined) return [id, blankCheck];
-        if (share(previous.target, blankCheck.target) === previous.target) return [id, previous];
+        if (reuseIfEqual(previous.target, blankCheck.target) === previous.target) return [id, previous];
         // Only the schedule or a threshold has changed: the old results stay valid and are evaluated anew.
         const request = requestOf(previous.target);
-        const isSame = share(request, requestOf(blankCheck.target)) === request;
+        const isSame = reuseIfEqual(request, requestOf(blankCheck.target)) === request;
         return [id, isSame ? { ...previous, target: blankCheck.target } : blankCheck];
       }),
     ),
     units: forUnchangedNodes(facts.units),
     clocks: forUnchangedNodes(facts.clocks),
-    links: new Map([...blankFacts.links, ...forUnchangedNodes(facts.links)]),
+    connections: new Map([...blankFacts.connections, ...forUnchangedNodes(facts.connections)]),
     pushed: forUnchangedNodes(facts.pushed),
     conditions: forUnchangedNodes(facts.conditions),
     hosts: forUnchangedNodes(facts.hosts),
-    ...mapAnswers((name) => forUnchangedNodes<unknown>(facts[name])),
+    ...buildLatestResults((name) => forUnchangedNodes<unknown>(facts[name])),
   };
 };
 
 /** Why a result counts as a failure; undefined if it passes. A response that reports a problem is a failure too. */
 export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFailureKind | undefined => {
   if (!result.ok) return result.failure.kind;
-  return readAnswer(spec, result).reason?.kind === 'answer' ? 'body' : undefined;
+  return interpretResponse(spec, result).reason?.kind === 'response' ? 'body' : undefined;
 };
 
 const appendToHistory = <T>(history: readonly T[], item: T): readonly T[] =>
@@ -119,7 +119,8 @@ const appendToHistory = <T>(history: readonly T[], item: T): readonly T[] =>
 
 /** A front-page check accepts any status, but fails if a page that was served now gives 403 or 404. */
 const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): ProbeResult => {
-  const [previous, current] = [lastOk?.answer, result.answer];
+  const previous = lastOk?.response;
+  const current = result.response;
   if (previous?.kind !== 'http' || current?.kind !== 'http' || !isFrontPage(target.spec)) return result;
   if (previous.status >= 400 || ![403, 404].includes(current.status)) return result;
   const detail = `${current.status}, where it gave ${previous.status}`;
@@ -137,7 +138,7 @@ export const withCheckResult = (facts: CheckFacts, rawResult: ProbeResult): Chec
     target,
     last: result,
     lastOk: isPass ? result : facts.lastOk,
-    lastAnswer: result.ok || isAnswer(result.failure.kind) ? result : facts.lastAnswer,
+    lastResponse: result.ok || isWrongResponse(result.failure.kind) ? result : facts.lastResponse,
     failuresInRow: isPass ? 0 : failuresInRow + 1,
     passesInRow: isPass ? passesInRow + 1 : 0,
     firstFailure: isPass ? firstFailure : (failuresInRow > 0 && firstFailure) || result,
@@ -160,7 +161,7 @@ const withClockReading = (
 };
 
 /** While ssh reconnects, its state keeps the reason of the last failure and the time when the last connection ended. */
-const withSshHistory = (previous: LinkState | undefined, sshState: LinkState): LinkState => {
+const withSshHistory = (previous: SshState | undefined, sshState: SshState): SshState => {
   if (sshState.state === 'none') return sshState;
   const lastState = previous?.state === 'none' ? undefined : previous;
   const goneMs = lastState?.state === 'up' && sshState.state !== 'up' ? sshState.sinceMs : lastState?.goneMs;
@@ -171,10 +172,12 @@ const withSshHistory = (previous: LinkState | undefined, sshState: LinkState): L
 };
 
 /** An unchanged response keeps the old object, so that values derived from it are not recomputed. */
-const isNewResult = <Name extends AnswerName>(
+const isNewResult = <Name extends ResultName>(
   previous: unknown,
-  { kind, answer }: AnswerObservation<Name>,
-): boolean => previous === undefined || (REPLACES[kind](answer) && share(previous, answer) !== previous);
+  { kind, response }: ResultObservation<Name>,
+): boolean =>
+  previous === undefined ||
+  (REPLACES_PREVIOUS[kind](response) && reuseIfEqual(previous, response) !== previous);
 
 /** Sets `isSuspended` on the units whose main process a signal has stopped. Returns undefined if nothing changes. */
 const withSuspended = (
@@ -195,8 +198,8 @@ const withSuspended = (
 
 /** Returns the lines such as `holds 10.0.0.5`, with which a command claims something that only one node may have. */
 export const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
-  result?.answer?.kind === 'text'
-    ? result.answer.body.split('\n').filter((line) => line.startsWith('holds '))
+  result?.response?.kind === 'text'
+    ? result.response.body.split('\n').filter((line) => line.startsWith('holds '))
     : [];
 
 /**
@@ -276,7 +279,12 @@ const addCheckResult = (draft: Draft, { check, result }: ObservationOf<'probe'>)
 const addSnapshot = (draft: Draft, { node, snapshot }: ObservationOf<'units'>): void => {
   const { units, hosts, clocks } = draft.facts;
   const previous = units.get(node);
-  setFact(draft, 'units', node, withChangedFiles(continueFrom(snapshot, previous), hosts.get(node)?.now));
+  setFact(
+    draft,
+    'units',
+    node,
+    withChangedFiles(mergeWithPreviousSnapshot(snapshot, previous), hosts.get(node)?.now),
+  );
   setFact(draft, 'clocks', node, withClockReading(clocks.get(node), previous, snapshot));
 };
 
@@ -287,9 +295,9 @@ const addUnitChange = (draft: Draft, { node, unit, atMs }: ObservationOf<'unit'>
   if (snapshot !== previous) setFact(draft, 'units', node, snapshot);
 };
 
-const addSshState = (draft: Draft, { node, link }: ObservationOf<'link'>): void => {
-  setFact(draft, 'links', node, withSshHistory(draft.facts.links.get(node), link));
-  if (link.state === 'up') return;
+const addSshState = (draft: Draft, { node, connection }: ObservationOf<'connection'>): void => {
+  setFact(draft, 'connections', node, withSshHistory(draft.facts.connections.get(node), connection));
+  if (connection.state === 'up') return;
   // Without ssh, these connection faults could never be reported as cleared, so they are dropped.
   const stats = draft.facts.processStats.get(node);
   if (stats?.unanswered.length || stats?.roundTripMs)
@@ -324,7 +332,7 @@ const addNodeObservation = (draft: Draft, observation: NodeObservation): void =>
     case 'unit':
       addUnitChange(draft, observation);
       break;
-    case 'link':
+    case 'connection':
       addSshState(draft, observation);
       break;
     case 'conditions':
@@ -339,8 +347,8 @@ const addNodeObservation = (draft: Draft, observation: NodeObservation): void =>
       setFact(draft, 'pushed', node, withPushed(draft.facts.pushed.get(node) ?? NOTHING_PUSHED, observation));
       break;
     default: {
-      const { kind, answer } = observation;
-      if (isNewResult(draft.facts[kind].get(node), observation)) setFact(draft, kind, node, answer);
+      const { kind, response } = observation;
+      if (isNewResult(draft.facts[kind].get(node), observation)) setFact(draft, kind, node, response);
     }
   }
 };
@@ -363,13 +371,16 @@ const reconcileUnits = (draft: Draft, { kind, node }: NodeObservation): void => 
  * is returned. Observations about unknown checks or nodes are ignored. An observation older than the last one of its
  * check or node means that the wall clock was set back: the earlier facts then count as observed at that moment.
  */
-export const observe = (facts: ClusterFacts, observations: readonly Observation[]): ClusterFacts => {
+export const applyObservations = (
+  facts: ClusterFacts,
+  observations: readonly Observation[],
+): ClusterFacts => {
   const draft: Draft = { original: facts, facts };
   for (const [index, observation] of observations.entries()) {
-    if (observation.kind !== 'probe' && !facts.links.has(observation.node)) continue;
+    if (observation.kind !== 'probe' && !facts.connections.has(observation.node)) continue;
     const setBackToMs = timeIfSetBack(draft.facts, observation);
     if (setBackToMs !== undefined)
-      return observe(clockSetBack(draft.facts, setBackToMs), observations.slice(index));
+      return applyObservations(afterClockSetBack(draft.facts, setBackToMs), observations.slice(index));
     if (observation.kind === 'probe') {
       addCheckResult(draft, observation);
     } else {

@@ -10,7 +10,7 @@ const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolea
   !/^\/(?:dev|run|sys|proc|boot|snap)(?:\/|$)/u.test(mount);
 
 /** Whether the node has reported nothing about itself. Even a container would report its load. */
-export const isSilent = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
+export const isEmptyHostReading = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
   fileSystems.length === 0 && load === undefined && memoryKib === undefined;
 
 /** As in the percentage of `df`, the space that is reserved for root counts neither as used nor as free. */
@@ -39,10 +39,10 @@ export const sampleOf = (host: HostFacts): { readonly memory?: number; readonly 
 };
 
 /** How fast a disk fills is computed from readings that are at least this far apart. */
-export const SLOPE_MS = 600_000;
+export const FILL_RATE_MIN_MS = 600_000;
 
 /** Older readings say little about the present fill rate. */
-const FILL_RATE_MAX_MS = 3 * SLOPE_MS;
+const FILL_RATE_MAX_MS = 3 * FILL_RATE_MIN_MS;
 
 /** Older readings say nothing about a present shortage. */
 const FRESH_MS = 300_000;
@@ -106,9 +106,9 @@ const cpuBetween = (
  * of half that age, which replaces the old one when that expires.
  */
 export const withReading = (history: HostHistory | undefined, reading: HostFacts): HostHistory => {
-  const shortages = shortagesOf(reading, history && isFresh(history, reading.atMs) ? history.lacks : []);
+  const shortages = shortagesOf(reading, history && isFresh(history, reading.atMs) ? history.shortages : []);
   const cpu = history && isFresh(history, reading.atMs) ? cpuBetween(history.now, reading) : undefined;
-  const latest = { now: reading, lacks: shortages, ...(cpu !== undefined && { cpu }) };
+  const latest = { now: reading, shortages, ...(cpu !== undefined && { cpu }) };
   const { before = history?.now, between } = history ?? {};
   const ageMs = reading.atMs - (before?.atMs ?? Number.NaN);
   // There is no older reading, or the clock was set back.

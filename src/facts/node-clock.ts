@@ -23,7 +23,7 @@ export const nodeTimeAt = (readings: readonly ClockReading[], atMs: number): num
 };
 
 /** The local time, ms, at which the node's clock showed `monotonicMs`; undefined without a reading. */
-export const ourTimeAt = (readings: readonly ClockReading[], monotonicMs: number): number | undefined =>
+export const localTimeAt = (readings: readonly ClockReading[], monotonicMs: number): number | undefined =>
   nodeTimeAt(
     readings.map((reading) => ({ atMs: reading.monotonicMs, monotonicMs: reading.atMs })),
     monotonicMs,
@@ -33,13 +33,13 @@ const clampTime = <T extends { readonly atMs: number }>(value: T, nowMs: number)
   value.atMs <= nowMs ? value : { ...value, atMs: nowMs };
 
 const clampResultTimes = (facts: CheckFacts, nowMs: number): CheckFacts => {
-  const { last, lastOk, lastAnswer, firstFailure, lastFailure } = facts;
+  const { last, lastOk, lastResponse, firstFailure, lastFailure } = facts;
   const clamp = (result: ProbeResult): ProbeResult => clampTime(result, nowMs);
   return {
     ...facts,
     ...(last && { last: clamp(last) }),
     ...(lastOk && { lastOk: clamp(lastOk) }),
-    ...(lastAnswer && { lastAnswer: clamp(lastAnswer) }),
+    ...(lastResponse && { lastResponse: clamp(lastResponse) }),
     ...(firstFailure && { firstFailure: clamp(firstFailure) }),
     ...(lastFailure && { lastFailure: clamp(lastFailure) }),
   };
@@ -56,7 +56,7 @@ const clampSnapshotTimes = (snapshot: NodeUnits, nowMs: number): NodeUnits => {
  * Moves every timestamp later than `nowMs` to `nowMs`, so that the facts age from now on. The readings of the nodes'
  * clocks are dropped, because they were taken against the old local time.
  */
-export const clockSetBack = (facts: ClusterFacts, nowMs: number): ClusterFacts => ({
+export const afterClockSetBack = (facts: ClusterFacts, nowMs: number): ClusterFacts => ({
   ...facts,
   startedAtMs: Math.min(facts.startedAtMs, nowMs),
   checks: new Map([...facts.checks].map(([id, check]) => [id, clampResultTimes(check, nowMs)])),
@@ -65,4 +65,4 @@ export const clockSetBack = (facts: ClusterFacts, nowMs: number): ClusterFacts =
 });
 
 /** How precisely this host's clock and that of a node can be compared, ms. */
-export const UNCERTAIN_MS = 1000;
+export const CLOCK_UNCERTAINTY_MS = 1000;

@@ -3,7 +3,7 @@
 import type { PushedEvents } from '../model/cluster.ts';
 import { withInvocations } from '../model/invocations.ts';
 import type { LogLine, LogObservation, NodeUnits, Observation, UnitFacts } from '../model/observation.ts';
-import { endOf, hasFailed, isActivating, isRecurring, unitIn } from '../model/unit.ts';
+import { hasFailed, isActivating, isTriggeredOneshot, unitEndOf, unitIn } from '../model/unit-state.ts';
 import { withCrashes } from './crash-series.ts';
 
 /** The log lines kept per unit: enough to see how a step failed; the journal has the whole log. */
@@ -29,8 +29,8 @@ const withRunHistory = (
   nowMs: number | undefined,
 ): UnitFacts => {
   const next = withCrashes(unit, previous, nowMs);
-  if (!isRecurring(unit) || !isActivating(unit)) return next;
-  const failedRun = previous !== undefined && hasFailed(previous) ? endOf(previous) : previous?.failedRun;
+  if (!isTriggeredOneshot(unit) || !isActivating(unit)) return next;
+  const failedRun = previous !== undefined && hasFailed(previous) ? unitEndOf(previous) : previous?.failedRun;
   return failedRun === undefined ? next : { ...next, failedRun };
 };
 
@@ -68,7 +68,10 @@ const keepPushed = (snapshot: NodeUnits, previous: NodeUnits | undefined): NodeU
 };
 
 /** Carries newer pushed states, crash series and failed runs over from the previous snapshot of the same boot. */
-export const continueFrom = (snapshot: NodeUnits, previous: NodeUnits | undefined): NodeUnits => {
+export const mergeWithPreviousSnapshot = (
+  snapshot: NodeUnits,
+  previous: NodeUnits | undefined,
+): NodeUnits => {
   const merged = keepPushed(snapshot, previous);
   const previousUnits = new Map(
     previous?.bootId === snapshot.bootId ? previous?.units.map((unit) => [unit.unit, unit]) : [],

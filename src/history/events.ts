@@ -5,17 +5,17 @@ import { asObserved } from '../diagnose/impact/dependants.ts';
 import { causeText } from '../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
+import { EPISODES_TO_RECUR } from '../model/fault-series.ts';
 import { type Finding, hasSubject, instanceSubject } from '../model/finding.ts';
 import { type InstanceId, instanceId } from '../model/inventory.ts';
-import { isOutOfReach, isOverdue } from '../model/lookup.ts';
-import { EPISODES_TO_RECUR } from '../model/series.ts';
+import { isNodeUnreachable, isOverdue } from '../model/lookup.ts';
 import { listNodes } from '../model/text/name-lists.ts';
 
 type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
 
 /** True if the node's own event covers this instance: the node is unreachable, or all its checks are overdue. */
 const isCoveredByNode = (state: Cluster | undefined, instance: InstanceState): boolean =>
-  state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
+  state !== undefined && (isNodeUnreachable(state, instance.node) || isOverdue(state, instance));
 
 const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'responding' => {
   if (node?.reachable === false) return 'unreachable';
@@ -23,7 +23,8 @@ const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' 
 };
 
 const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] => {
-  const [oldReachability, newReachability] = [reachabilityOf(before), reachabilityOf(node)];
+  const oldReachability = reachabilityOf(before);
+  const newReachability = reachabilityOf(node);
   if (oldReachability === newReachability) return [];
   const recoveryText = oldReachability === 'unreachable' ? 'reachable again' : 'answers checks again';
   const reason = newReachability === 'responding' ? recoveryText : reasonText(node.reason);
@@ -37,7 +38,7 @@ const hasNoResult = (instance: InstanceState | undefined): boolean =>
     (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
 
 const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
-  cluster?.oldMs !== undefined && instance?.reason?.kind === 'stale';
+  cluster?.oldestOutdatedAgeMs !== undefined && instance?.reason?.kind === 'stale';
 
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
   const previousInstance = previous?.instances.get(instance.id);
@@ -61,8 +62,8 @@ const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: 
 const quorumStatus = (service: ServiceState | undefined): string | undefined => {
   const quorum = service?.quorum;
   if (quorum === undefined) return undefined;
-  const isSplit = quorum.standing !== 'lost' && concurrentLeadersOf({ quorum }).length > 0;
-  return isSplit ? 'split' : quorum.standing;
+  const isSplit = quorum.status !== 'lost' && concurrentLeadersOf({ quorum }).length > 0;
+  return isSplit ? 'split' : quorum.status;
 };
 
 /** True if none of the instances has answered yet, as with newly discovered checks. That is not a change. */
@@ -74,7 +75,10 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
   const oldStatus = quorumStatus(before);
   if (status === undefined || status === oldStatus) return [];
   const wasKnown = oldStatus !== undefined && oldStatus !== 'unknown';
-  if (status === 'unknown' && (!wasKnown || next.oldMs || awaitsFirstResults(next, service.instances)))
+  if (
+    status === 'unknown' &&
+    (!wasKnown || next.oldestOutdatedAgeMs || awaitsFirstResults(next, service.instances))
+  )
     return [];
   if (status === 'held' && !wasKnown && service.verdict === 'unknown') return [];
   const reason = `${status === 'held' ? 'has quorum, ' : ''}${reasonText(service.reason)}`;
@@ -121,7 +125,7 @@ const isAbout = (cause: Finding, { subject }: Change): boolean => {
 };
 
 const recurringCauses = (cluster: Cluster | undefined): readonly Finding[] =>
-  cluster?.causes.filter(({ rhythm }) => (rhythm?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
+  cluster?.causes.filter(({ recurrence }) => (recurrence?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
 
 /** After its first episodes, a recurring fault gets only two events: when it starts and when it stops recurring. */
 const withoutRepeats = (
@@ -129,7 +133,8 @@ const withoutRepeats = (
   previous: Cluster | undefined,
   next: Cluster,
 ): readonly Change[] => {
-  const [recurringBefore, recurringNow] = [recurringCauses(previous), recurringCauses(next)];
+  const recurringBefore = recurringCauses(previous);
+  const recurringNow = recurringCauses(next);
   if (previous === undefined || recurringBefore.length + recurringNow.length === 0) return changes;
   const includesCause = (causes: readonly Finding[], { id }: Finding): boolean =>
     causes.some((cause) => cause.id === id);

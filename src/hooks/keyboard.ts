@@ -1,8 +1,8 @@
 /** Reads the keyboard, passes keys to the key table, and notifies the store when the keyboard is quiet. */
 
+import { createInactivityTimer } from '../lib/active-time.ts';
 import { debugError } from '../lib/debug-channel.ts';
-import { createQuietTimer } from '../lib/served.ts';
-import { awaitedQuiet } from '../state/dialog.ts';
+import { pendingQuietWait } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
 import { paste, press } from '../state/keys/resolve.ts';
 import type { AppState } from '../state/state.ts';
@@ -22,7 +22,7 @@ type KeyboardOptions = {
   /** Resolves when the screen shows the store's current state. */
   readonly drawn: () => Promise<void>;
   /** False for a terminal that prints escape codes as text. */
-  readonly hasCodes: boolean;
+  readonly supportsEscapeCodes: boolean;
   /** Writes `KEYS_DRAWN` after each read. */
   readonly acksKeys?: boolean;
 };
@@ -35,20 +35,20 @@ const KEYS_DRAWN = '\u001b[?7717h';
 const ESC_MS = 20;
 
 /**
- * Dispatches `quiet` when no key was pressed for the time that `awaitedQuiet` requires, counted from when the screen
+ * Dispatches `quiet` when no key was pressed for the time that `pendingQuietWait` requires, counted from when the screen
  * shows the state. The caller must call `onKey` for each key.
  */
 const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
-  const timer = createQuietTimer();
+  const timer = createInactivityTimer();
   /** Identifies what waits for the pause in typing, such as an open confirmation. */
   let waiter: unknown;
   let isDrawn = false;
   const restart = (): void => {
-    const wait = awaitedQuiet(store.getState());
+    const wait = pendingQuietWait(store.getState());
     if (wait !== undefined && isDrawn) timer.start(wait.ms, () => store.dispatch({ kind: 'quiet' }));
   };
   const onChange = (): void => {
-    const wait = awaitedQuiet(store.getState());
+    const wait = pendingQuietWait(store.getState());
     if (wait?.of === waiter) return;
     timer.stop();
     waiter = wait?.of;
@@ -100,11 +100,11 @@ const dispatchKeys = (store: StateStore, keys: Keys['keys']): void => {
 };
 
 export const createKeyboard = (options: KeyboardOptions): Keyboard => {
-  const { store, stdin, stdout, drawn, hasCodes, acksKeys } = options;
+  const { store, stdin, stdout, drawn, supportsEscapeCodes, acksKeys } = options;
   let stopListening: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();
-    const escTimer = createQuietTimer();
+    const escTimer = createInactivityTimer();
     const quietDetector = createQuietDetector(store, drawn);
     /** The state before the last Esc, as long as that Esc may turn out to be the start of another key. */
     let beforeEsc: AppState | undefined;
@@ -139,7 +139,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
     take: () => {
       if (stopListening !== undefined) return;
       stdin.setRawMode(true);
-      if (hasCodes) stdout.write(PASTE_ON);
+      if (supportsEscapeCodes) stdout.write(PASTE_ON);
       stopListening = listen();
       stdin.resume();
     },
@@ -147,7 +147,7 @@ export const createKeyboard = (options: KeyboardOptions): Keyboard => {
       if (stopListening === undefined) return;
       stopListening();
       stopListening = undefined;
-      if (hasCodes) stdout.write(PASTE_OFF);
+      if (supportsEscapeCodes) stdout.write(PASTE_OFF);
       stdin.setRawMode(false);
       stdin.pause();
     },

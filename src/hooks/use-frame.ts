@@ -2,8 +2,8 @@
 
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
+import { hasQuietHeader } from '../state/progress-banner.ts';
 import { isOneHost } from '../state/state.ts';
-import { hasQuietHeader } from '../state/story.ts';
 import { type Frame, frameFor } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 

@@ -16,7 +16,14 @@ export const useKeys = ({ isActive = true, acksKeys = false } = {}): void => {
   // Not a passive effect: the terminal must be free the moment that another program gets it.
   useLayoutEffect(() => {
     if (!isActive) return;
-    const keyboard = createKeyboard({ store, stdin, stdout, drawn, acksKeys, hasCodes: 'isTTY' in stdout });
+    const keyboard = createKeyboard({
+      store,
+      stdin,
+      stdout,
+      drawn,
+      acksKeys,
+      supportsEscapeCodes: 'isTTY' in stdout,
+    });
     keyboard.take();
     return keyboard.release;
   }, [isActive, acksKeys, store, stdin, stdout, drawn]);

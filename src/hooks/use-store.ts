@@ -1,16 +1,16 @@
 /** Gives components the store, and the parts of its state that they show. */
 import { createContext, use, useRef, useSyncExternalStore } from 'react';
-import { share } from '../model/share.ts';
+import { reuseIfEqual } from '../model/structural-sharing.ts';
+import type { RenderStores } from '../state/should-render.ts';
 import type { AppState } from '../state/state.ts';
-import type { DrawnStores } from '../state/still.ts';
 import type { StateStore } from '../state/store.ts';
 
-export const StoreContext = createContext<DrawnStores | undefined>(undefined);
+export const StoreContext = createContext<RenderStores | undefined>(undefined);
 
 /** How often a component updates: at every state (`live`), at each `cursor` move, or once the cursor is at `rest`. */
-type UpdateRate = keyof DrawnStores;
+type UpdateRate = keyof RenderStores;
 
-/** Returns the store that updates at this pace (see `drawnStores`). Throws outside a `StoreContext`. */
+/** Returns the store that updates at this pace (see `createRenderStores`). Throws outside a `StoreContext`. */
 export const useStore = (rate: UpdateRate = 'live'): StateStore => {
   const stores = use(StoreContext);
   if (stores === undefined) throw new Error('useStore needs a StoreContext above it');
@@ -28,7 +28,7 @@ export const useDerived = <Value>(select: (state: AppState) => Value, rate?: Upd
   const last = useRef<Value>(undefined);
   let lastState: AppState | undefined;
   return useSelector((state) => {
-    if (state !== lastState) last.current = share(last.current, select(state));
+    if (state !== lastState) last.current = reuseIfEqual(last.current, select(state));
     lastState = state;
     return last.current as Value;
   }, rate);

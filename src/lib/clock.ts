@@ -1,5 +1,5 @@
 /** Provides the time and timers. Code takes a Clock as a parameter, so that a test can run it in virtual time. */
-import { afterServed, servedMs } from './served.ts';
+import { activeTimeMs, afterActiveMs } from './active-time.ts';
 
 /** Cancels a timer. Does nothing if the timer has fired or was cancelled. */
 export type CancelTimer = () => void;
@@ -10,20 +10,20 @@ export type Clock = {
   /** Monotonic time in ms, for durations. */
   readonly monotonic: () => number;
   /** Monotonic time in ms that pauses while this process cannot run, to measure how long others take. */
-  readonly served: () => number;
+  readonly activeMs: () => number;
   /** Calls `callback` once, after `ms`. */
   readonly after: (ms: number, callback: () => void) => CancelTimer;
   /** Calls `callback` every `ms`, for the first time after `ms`. */
   readonly every: (ms: number, callback: () => void) => CancelTimer;
   /** Like `after`, in active time: a deadline does not pass while a response that came in time is still unread. */
-  readonly afterServed: (ms: number, callback: () => void) => CancelTimer;
+  readonly afterActiveMs: (ms: number, callback: () => void) => CancelTimer;
   readonly timeout: (ms: number) => AbortSignal;
 };
 
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
-  served: servedMs,
+  activeMs: activeTimeMs,
   after: (ms, callback) => {
     const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);
@@ -32,7 +32,7 @@ export const systemClock: Clock = {
     const timer = setInterval(callback, ms);
     return () => clearInterval(timer);
   },
-  afterServed,
+  afterActiveMs,
   timeout: (ms) => AbortSignal.timeout(ms),
 };
 

@@ -8,7 +8,8 @@ const DEFAULT_LIMIT_MS = 500;
 /** No built-in parser is slow on shorter input, so callers skip the time limit, which costs a thread. */
 export const SHORT_BYTES = 4096;
 
-export type Read<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly why: string };
+export type TryReadResult<T> =
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly why: string };
 
 const CALL = new Script('read()');
 let context: Context | undefined;
@@ -43,7 +44,11 @@ const runWithTimeLimit = <T>(read: () => T, limitMs: number): T => {
  * Calls `read` and returns its value or its error message (`why`, not sanitised). With `mayBeSlow`, the call is limited
  * to `limitMs`. `read` must then have no side effects, because it may be interrupted and called again. Never throws.
  */
-export const tryRead = <T>(read: () => T, mayBeSlow = false, limitMs = DEFAULT_LIMIT_MS): Read<T> => {
+export const tryRead = <T>(
+  read: () => T,
+  mayBeSlow = false,
+  limitMs = DEFAULT_LIMIT_MS,
+): TryReadResult<T> => {
   try {
     return { ok: true, value: mayBeSlow ? runWithTimeLimit(read, limitMs) : read() };
   } catch (error) {

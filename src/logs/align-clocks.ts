@@ -1,7 +1,7 @@
 /** Places the log entries of all nodes on one common clock. */
 
 import type { WallReading } from '../model/observation.ts';
-import type { EntryTime, NodeClock } from './model.ts';
+import type { EntryTime, NodeClock } from './log-types.ts';
 
 /** Smaller differences between the clocks are ignored: a snapshot itself takes time to arrive. */
 const MIN_SKEW_US = 2_000_000;
@@ -31,7 +31,7 @@ export const skewMsOf = (wall: WallReading | undefined, clock: NodeClock | undef
  * the keys are corrected to our clock. Journal keys never fall below `afterUs`, because the journal's order takes
  * precedence.
  */
-export const placeEntries = (
+export const computeSortKeys = (
   entries: readonly (EntryTime & { readonly line?: { readonly file?: string } })[],
   clock: NodeClock | undefined,
   afterUs: number,

@@ -4,8 +4,8 @@
  */
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
-import { placeEntries } from './align-clocks.ts';
-import type { LogBatch, LogBuffer, LogMark, LogRow, LogTally, NodeClock } from './model.ts';
+import { computeSortKeys } from './align-clocks.ts';
+import type { LogBatch, LogBuffer, LogMark, LogRow, LogTally, NodeClock } from './log-types.ts';
 
 export const EMPTY_LOG: LogBuffer = { rows: [], tallies: new Map(), nextSeq: 1 };
 
@@ -13,7 +13,7 @@ const EMPTY_TALLY: LogTally = {
   kept: 0,
   evicted: 0,
   shed: 0,
-  came: 0,
+  accepted: 0,
   lastKeyUs: Number.NEGATIVE_INFINITY,
   skewMs: 0,
 };
@@ -28,7 +28,7 @@ const rowsOf = (
   firstSeq: number,
 ): BatchRows => {
   const { node, entries, shed } = batch;
-  const { keysUs, skewMs } = placeEntries(entries, clock, previous.lastKeyUs, previous.skewMs);
+  const { keysUs, skewMs } = computeSortKeys(entries, clock, previous.lastKeyUs, previous.skewMs);
   const rows: LogRow[] = [];
   const startUs = keysUs[0] ?? previous.lastKeyUs;
   const addMark = (keyUs: number, kind: LogMark): void => {
@@ -36,7 +36,7 @@ const rowsOf = (
     if (Number.isFinite(keyUs))
       rows.push({ kind: 'mark', seq: firstSeq + rows.length, keyUs, node, mark: kind });
   };
-  if (batch.gap === true && previous.came > 0) addMark(startUs, { kind: 'gap' });
+  if (batch.gap === true && previous.accepted > 0) addMark(startUs, { kind: 'gap' });
   if (shed > 0) addMark(startUs, { kind: 'shed', count: shed });
   let { boot } = previous;
   for (const [index, entry] of entries.entries()) {
@@ -50,7 +50,7 @@ const rowsOf = (
     kept: previous.kept + rows.length,
     evicted: previous.evicted,
     shed: previous.shed + shed,
-    came: previous.came + entries.length,
+    accepted: previous.accepted + entries.length,
     lastKeyUs: keysUs.findLast((_, index) => !entries[index]?.line.file) ?? previous.lastKeyUs,
     boot,
     skewMs,
@@ -59,7 +59,7 @@ const rowsOf = (
 };
 
 /** Compares rows by time, then by arrival. For one node this is the order of its journal. */
-export const inOrder = (a: LogRow, b: LogRow): number => a.keyUs - b.keyUs || a.seq - b.seq;
+export const compareLogRows = (a: LogRow, b: LogRow): number => a.keyUs - b.keyUs || a.seq - b.seq;
 
 /** Removes the oldest rows of each node that has more than `capacity`. */
 const evictOverCapacity = (
@@ -124,13 +124,16 @@ export const appendBatches = (
     nextSeq += rows.length;
     tallies.set(batch.node, tally);
   }
-  return { ...evictOverCapacity([...buffer.rows, ...newRows].sort(inOrder), tallies, capacity), nextSeq };
+  return {
+    ...evictOverCapacity([...buffer.rows, ...newRows].sort(compareLogRows), tallies, capacity),
+    nextSeq,
+  };
 };
 
 /** How many lines of all nodes were dropped because they came too fast. */
-export const shedOf = ({ tallies }: LogBuffer): number =>
+export const droppedLineCount = ({ tallies }: LogBuffer): number =>
   [...tallies.values()].reduce((sum, { shed }) => sum + shed, 0);
 
 /** How many rows of all nodes were removed to make room. */
-export const evictedOf = ({ tallies }: LogBuffer): number =>
+export const evictedRowCount = ({ tallies }: LogBuffer): number =>
   [...tallies.values()].reduce((sum, { evicted }) => sum + evicted, 0);

@@ -6,14 +6,14 @@ import { unitOn } from '../model/lookup.ts';
 import type { LogLine, UnitFacts } from '../model/observation.ts';
 import { sortByScores } from '../model/sort-by-scores.ts';
 import type { UnitName } from '../model/topology.ts';
-import { exitedWithError, hasTimedOut, isActivating, isInRestartDelay } from '../model/unit.ts';
+import { exitedWithError, hasTimedOut, isActivating, isInRestartDelay } from '../model/unit-state.ts';
 import { blamesPeer, isAboutRequest, isError, levelOf, mayExplain, statesReason } from './error-line.ts';
 import { isTolerated, knownRecord } from './known-errors.ts';
+import { ERROR, WARNING } from './log-types.ts';
 import { hasErrorField, hasFields, messageOf } from './message.ts';
-import { ERROR, WARNING } from './model.ts';
 import { newLinesOn, templateOf } from './new-lines.ts';
 import { type LogRecord, recordsOf } from './records.ts';
-import { failedRun, gaveUp, hasWorked, lastWords, recordsOfFailure } from './runs.ts';
+import { endedByItself, failedRun, finalRecordsOf, hasWorked, recordsOfFailure } from './runs.ts';
 
 /** Words that say only that something has failed, ends or is tried again, and the small words between them. */
 const OUTCOME_WORD =
@@ -127,7 +127,7 @@ const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined 
 
 /** The record that explains why a run has exited. `isCompared` is described at `errorLine`. */
 const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared: boolean) => {
-  const finalRecords = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
+  const finalRecords = finalRecordsOf(unit, lines).filter(({ invocation }) => invocation !== undefined);
   const best = bestError(finalRecords);
   if (best !== undefined && best.rank >= RANK.error) return best.record;
   // A server that fails to start may log many lines while it shuts down.
@@ -176,7 +176,7 @@ const recordsOfHang = (unit: UnitFacts, lines: readonly LogLine[]): readonly Log
  * lines were removed, so that the last warning counts even if it does not read like an error.
  */
 export const errorLine = (unit: UnitFacts, lines: readonly LogLine[], isCompared = false) => {
-  const hasExited = gaveUp(unit, lines);
+  const hasExited = endedByItself(unit, lines);
   const record = hasExited
     ? recordOfExit(unit, lines, isCompared)
     : lastUsefulRecord(recordsOfHang(unit, lines));
@@ -196,7 +196,7 @@ export const recordToShow = (
   const runLines = lines.filter(
     ({ from, invocation }) => from === 'unit' && (!newestRun || invocation === newestRun),
   );
-  const exitRecord = unit && gaveUp(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
+  const exitRecord = unit && endedByItself(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
   return exitRecord ?? lastUsefulRecord(recordsOf(runLines));
 };
 

@@ -32,7 +32,7 @@ const NEW_FACTOR = 5;
 /** Only episodes older than this show that bursts are usual. More recent ones may belong to the current fault. */
 const OLD_EPISODE_MS = 900_000;
 /** An episode that has lasted this long is the normal state. */
-export const PAST_MS = 86_400_000;
+export const MAX_EPISODE_MS = 86_400_000;
 
 export const countOf = (bins: readonly Bin[]): number => bins.reduce((sum, { count }) => sum + count, 0);
 
@@ -112,11 +112,9 @@ export const unusualEpisode = (
   const pauses = pausesOf(bins, unread);
   const silenceMs = silenceMsOf(pauses);
   const episodeBins = bins.slice(pauses.findLastIndex((ms) => ms > silenceMs) + 1);
-  const [fromMs, toMs, count] = [
-    episodeBins[0]?.fromMs ?? 0,
-    episodeBins.at(-1)?.toMs ?? 0,
-    countOf(episodeBins),
-  ];
+  const fromMs = episodeBins[0]?.fromMs ?? 0;
+  const toMs = episodeBins.at(-1)?.toMs ?? 0;
+  const count = countOf(episodeBins);
   const isFrequent = count >= REPEATS.orEvents || (episodeBins.length >= REPEATS.bins && !needsMany);
   if (!isFrequent || toMs - fromMs < REPEATS.forMs || nowMs - toMs > silenceMs) return undefined;
 
@@ -126,6 +124,6 @@ export const unusualEpisode = (
   const isUsual = resemblesEarlierEpisodes({ fromMs, toMs, count }, earlierEnds, earlierCount);
   const countAtThisRate = eventsPerMs * observedMs({ fromMs: knownSinceMs, toMs: fromMs }, unread);
   const isNew = countAtThisRate >= NEW_FACTOR * (earlierCount + 1);
-  if (isUsual || nowMs - fromMs >= PAST_MS || (!isNew && earlierCount > 0)) return undefined;
+  if (isUsual || nowMs - fromMs >= MAX_EPISODE_MS || (!isNew && earlierCount > 0)) return undefined;
   return { fromMs, toMs, count, perMinute: eventsPerMs * 60_000, silenceMs, isNew };
 };

@@ -1,8 +1,8 @@
 /** Classifies log records by their text: whether they report an error, and how severe it is. Pure. */
 
 import type { LogLine } from '../model/observation.ts';
+import { ERROR, INFO, WARNING } from './log-types.ts';
 import { hasFields } from './message.ts';
-import { ERROR, INFO, WARNING } from './model.ts';
 
 /** The journal gives stderr the priority of ordinary output, so errors must be recognised by their text. */
 const ERROR_TEXT =

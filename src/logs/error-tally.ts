@@ -8,9 +8,9 @@ import type { ErrorPattern, RepeatingError } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import { addEvents, type Bin, type Coverage, countOf, SILENCE, unusualEpisode } from './episodes.ts';
 import { ACCESS_STATUS, levelOf, reportsFailure } from './error-line.ts';
-import { recordable } from './file-lines.ts';
+import { redactLogLine } from './file-lines.ts';
+import { WARNING } from './log-types.ts';
 import { messageOf } from './message.ts';
-import { WARNING } from './model.ts';
 import { templateOf } from './new-lines.ts';
 import { recordsOf } from './records.ts';
 
@@ -20,11 +20,11 @@ type Quote = { readonly line: LogLine; readonly template: string; readonly lastM
 /** The groups, keyed by the first words of their template, the least recently logged first. */
 type LineGroups = Map<string, { readonly bins: Bin[]; readonly quote: Quote }>;
 
-export type Tally = {
+export type ErrorTally = {
   /** The lines that are errors. */
-  readonly series: LineGroups;
+  readonly errorGroups: LineGroups;
   /** The lines that are not errors. */
-  readonly ordinary: LineGroups;
+  readonly ordinaryGroups: LineGroups;
   /** Absent until the unit's past has been read. */
   readonly past?: Coverage;
 };
@@ -61,10 +61,10 @@ const addToGroup = (series: LineGroups, group: string, line: LogLine, template: 
 /** The key under which records with this template are counted together. */
 export const groupOf = (template: string): string => template.split(' ', GROUP_WORDS).join(' ');
 
-const countRecord = (tally: Tally, line: LogLine): void => {
+const countRecord = (tally: ErrorTally, line: LogLine): void => {
   if (line.from !== 'unit') return;
   const isFailure = reportsFailure(line);
-  const series = isFailure ? tally.series : tally.ordinary;
+  const series = isFailure ? tally.errorGroups : tally.ordinaryGroups;
   const template =
     !isFailure && ACCESS_STATUS.test(line.text) ? REQUESTS_GROUP : templateOf(messageOf(line.text));
   const group = groupOf(template);
@@ -77,28 +77,36 @@ const countRecord = (tally: Tally, line: LogLine): void => {
 };
 
 /** Adds the records of these lines to the unit's tally, so that a stack trace counts once. Lines come oldest first. */
-export const countLines = (tally: Tally, lines: readonly LogLine[]): void => {
+export const countLines = (tally: ErrorTally, lines: readonly LogLine[]): void => {
   for (const { lines: _, ...record } of recordsOf(lines)) countRecord(tally, record);
 };
 
 /** When the latest error was logged; -Infinity if there was none. */
-export const lastErrorMs = ({ series }: Tally): number =>
-  Math.max(...[...series.values()].map(({ bins }) => bins.at(-1)?.toMs ?? -Infinity));
+export const lastErrorMs = ({ errorGroups }: ErrorTally): number =>
+  Math.max(...[...errorGroups.values()].map(({ bins }) => bins.at(-1)?.toMs ?? -Infinity));
 
 /**
  * Whether an error, or with `withOrdinary` any line, has occurred several times lately. Then its past is worth reading.
  */
-export const mayRepeat = ({ series, ordinary }: Tally, nowMs: number, withOrdinary: boolean): boolean =>
-  [...series.values(), ...(withOrdinary ? ordinary.values() : [])].some(
+export const mayRepeat = (
+  { errorGroups, ordinaryGroups }: ErrorTally,
+  nowMs: number,
+  withOrdinary: boolean,
+): boolean =>
+  [...errorGroups.values(), ...(withOrdinary ? ordinaryGroups.values() : [])].some(
     ({ bins }) => countOf(bins.filter(({ toMs }) => nowMs - toMs < SILENCE.maxMs)) > 2,
   );
 
 /** The unusual lines that repeat at `nowMs`, in the order in which they began. Empty until the past has been read. */
-const repeatingIn = (series: LineGroups, past: Tally['past'], nowMs: number): readonly RepeatingError[] => {
+const repeatingIn = (
+  series: LineGroups,
+  past: ErrorTally['past'],
+  nowMs: number,
+): readonly RepeatingError[] => {
   const episodes = [...series].flatMap(([group, { bins, quote }]) => {
     const episode =
       past && group !== REQUESTS_GROUP && unusualEpisode(bins, past, nowMs, group === DISSIMILAR_GROUP);
-    return episode ? { ...episode, line: recordable(quote.line) } : [];
+    return episode ? { ...episode, line: redactLogLine(quote.line) } : [];
   });
   // An overdue error has ended if another one has begun since its last line. Otherwise it would hide that one.
   const newestStartMs = Math.max(...episodes.map(({ fromMs }) => fromMs));
@@ -118,24 +126,25 @@ const repeatingIn = (series: LineGroups, past: Tally['past'], nowMs: number): re
 };
 
 /** Whether a steady line, which was at least a quarter of the ordinary ones, has been missing since about `sinceMs`. */
-const hasUsualStopped = ({ ordinary }: Tally, sinceMs: number, nowMs: number): boolean => {
-  const histograms = [...ordinary.values()].map(({ bins }) => bins);
+const hasUsualStopped = ({ ordinaryGroups }: ErrorTally, sinceMs: number, nowMs: number): boolean => {
+  const histograms = [...ordinaryGroups.values()].map(({ bins }) => bins);
   const steadyHistograms = histograms.filter(
     (bins) => bins.length >= STEADY_LINE.bins && countOf(bins) >= countOf(histograms.flat()) / 4,
   );
   return steadyHistograms.some((bins) => {
-    const [firstMs, lastMs] = [bins[0]?.fromMs ?? 0, bins.at(-1)?.toMs ?? 0];
+    const firstMs = bins[0]?.fromMs ?? 0;
+    const lastMs = bins.at(-1)?.toMs ?? 0;
     const silenceMs = Math.max(STEADY_LINE.minMs, (STEADY_LINE.pauses * (lastMs - firstMs)) / countOf(bins));
     return Math.abs(sinceMs - lastMs) < silenceMs / 2 && nowMs - lastMs > silenceMs;
   });
 };
 
 /** The errors that repeat at `nowMs`. With `withOrdinary`, the other new lines that repeat come before them. */
-export const repeatingErrors = (tally: Tally, nowMs: number, withOrdinary = false): RepeatingError[] => {
-  const newOrdinaryLines = repeatingIn(tally.ordinary, tally.past, nowMs).filter(({ isNew }) => isNew);
+export const repeatingErrors = (tally: ErrorTally, nowMs: number, withOrdinary = false): RepeatingError[] => {
+  const newOrdinaryLines = repeatingIn(tally.ordinaryGroups, tally.past, nowMs).filter(({ isNew }) => isNew);
   // A new release may only have changed the wording of its usual lines.
   const isReworded = newOrdinaryLines.some(({ text }) => levelOf(text) !== WARNING);
-  const errors = repeatingIn(tally.series, tally.past, nowMs).map((error) => {
+  const errors = repeatingIn(tally.errorGroups, tally.past, nowMs).map((error) => {
     return { ...error, hasReplacedUsual: !isReworded && hasUsualStopped(tally, error.sinceMs, nowMs) };
   });
   const clues = newOrdinaryLines.map((line) => ({ ...line, isNew: false, isOrdinary: true }));
@@ -143,10 +152,10 @@ export const repeatingErrors = (tally: Tally, nowMs: number, withOrdinary = fals
 };
 
 /** The groups of errors, the most recently logged last. */
-export const errorPatterns = ({ series }: Tally): readonly ErrorPattern[] =>
-  [...series].flatMap(([group, { bins, quote }]) => {
+export const errorPatterns = ({ errorGroups }: ErrorTally): readonly ErrorPattern[] =>
+  [...errorGroups].flatMap(([group, { bins, quote }]) => {
     if (group === DISSIMILAR_GROUP) return [];
-    const { unit, text } = recordable(quote.line);
+    const { unit, text } = redactLogLine(quote.line);
     return {
       unit,
       text: messageOf(text),

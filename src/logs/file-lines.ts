@@ -4,7 +4,7 @@ import type { LogLine } from '../model/observation.ts';
 import { sanitiseLine, sanitiseMessage } from '../model/text/sanitise.ts';
 import type { UnitName } from '../model/topology.ts';
 import { levelOf } from './error-line.ts';
-import { INFO, type LogEntry, TEXT_CHARS } from './model.ts';
+import { INFO, type LogEntry, TEXT_CHARS } from './log-types.ts';
 
 /** `writtenMs`: the last write, on the node's wall clock. `zone`: the node's offset from UTC, such as `+0100`. */
 export type LineOrigin = Readonly<{ path: string; unit: UnitName; writtenMs: number; zone: string }>;
@@ -62,7 +62,7 @@ const ADDRESS =
 const PRIVATE = /^(?:0|10|127|192\.168|172\.(?:1[6-9]|2\d|3[01]))\.|^f/iu;
 
 /** Shortens the line, and masks query strings, SQL literals and client addresses. Server and private addresses stay. */
-export const recordable = (line: LogLine): LogLine => {
+export const redactLogLine = (line: LogLine): LogLine => {
   const maskAddress = (match: string, client?: string, server?: string, address = ''): string =>
     client === undefined && (server || PRIVATE.test(address)) ? match : `${client ?? ''}<address>`;
   return {

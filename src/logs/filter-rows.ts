@@ -1,6 +1,6 @@
 /** Filters and searches the rows of a log. */
 import { RE2JS } from 're2js';
-import type { LogRow } from './model.ts';
+import type { LogRow } from './log-types.ts';
 import { readableText } from './text.ts';
 
 /** syslog: 0 emergency … 7 debug; 7 is everything. */
@@ -61,7 +61,7 @@ export const parseSearch = (text: string): Search => {
 };
 
 /** The positions of the search's matches in `line`, as [start, end). */
-export const placesOf = (line: string, search: string): readonly (readonly [number, number])[] =>
+export const matchRanges = (line: string, search: string): readonly (readonly [number, number])[] =>
   [...(parseSearch(search).finder?.matchAll(line) ?? [])].flatMap(({ index = 0, 0: match }) =>
     match === '' ? [] : [[index, index + match.length] as const],
   );

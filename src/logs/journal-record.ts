@@ -1,6 +1,6 @@
 /** Parses the output of `journalctl -o json` into records with valid times. All other fields stay untrusted. Pure. */
 import { isJsonObject, parseJson } from '../model/json.ts';
-import type { EntryTime } from './model.ts';
+import type { EntryTime } from './log-types.ts';
 
 /** One entry of a journal. `atMs` is `atUs` in whole milliseconds. */
 export type JournalRecord = EntryTime & {

@@ -10,7 +10,7 @@ export type Obstacle = {
   /** The reason, such as "another process holds its port". */
   readonly why: string;
   /** The operator's first step, such as "free its port". */
-  readonly first: string;
+  readonly remedy: string;
 };
 
 /**
@@ -20,13 +20,13 @@ export type Obstacle = {
 type HarmlessStep = `${'check' | 'find' | 'correct' | 'raise' | 'renew' | 'restore'} ${string}`;
 
 type ErrorPattern = Pick<Obstacle, 'why'> & {
-  readonly first: HarmlessStep;
+  readonly remedy: HarmlessStep;
   /** A match must begin in the program's own text, outside of `CLIENT_TEXT`. */
   readonly pattern: RegExp;
   /** Restricts the writer of the line. Absent for messages of the operating system, which any program may pass on. */
   readonly isFrom?: (line: LogLine) => boolean;
   /** A second pattern that the line must match. */
-  readonly about?: RegExp;
+  readonly contextPattern?: RegExp;
   /** Takes the place of `first` if the line names a file. */
   readonly remedyForFile?: (path: string, line?: string) => HarmlessStep;
   /** Restricts the files to which `remedyForFile` applies. */
@@ -36,7 +36,7 @@ type ErrorPattern = Pick<Obstacle, 'why'> & {
   /** The program ends after this line, whatever it logs then, and whatever its exit code is. */
   readonly isFinal?: true;
   /** The facts of the node that may confirm the error: a full disk, or a wrong clock that rejects certificates. */
-  readonly ask?: 'disks' | 'clock';
+  readonly confirmWith?: 'disks' | 'clock';
 };
 
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
@@ -47,102 +47,102 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /^(?:server error: |etcdserver: )?the member has been permanently removed from the cluster$/u,
     isFrom: ({ unit }) => /\betcd/u.test(unit),
     why: 'its log says that it was removed from its cluster',
-    first: 'check its membership (etcdctl member list)',
+    remedy: 'check its membership (etcdctl member list)',
     isFinal: true,
   },
   {
     pattern: /^Failed to load environment files/u,
     isFrom: ({ from }) => from === 'systemd',
     why: 'its environment file cannot be read',
-    first: 'restore its EnvironmentFile=',
+    remedy: 'restore its EnvironmentFile=',
   },
   {
     pattern: /address (?:is )?already in use|EADDRINUSE/iu,
     why: 'another process uses its port',
-    first: 'find the process on its port (ss -ltnp)',
+    remedy: 'find the process on its port (ss -ltnp)',
     isOfNode: true,
   },
   {
     pattern: /can(?:no|')t assign requested address|EADDRNOTAVAIL/iu,
-    about: /\b(?:bind|listen)/iu,
+    contextPattern: /\b(?:bind|listen)/iu,
     why: 'its node lacks the address that it listens on',
-    first: 'correct its address (ip addr)',
+    remedy: 'correct its address (ip addr)',
   },
   {
     // An exhausted inotify watch limit gives ENOSPC like a full disk, and an exhausted instance limit gives EMFILE.
     // The second pattern excludes a watcher that fails to write to a full disk, and paths that contain "watch".
     pattern: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
-    about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
+    contextPattern: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
     why: 'it has reached the inotify limit',
-    first: 'raise the limits fs.inotify.* (sysctl)',
+    remedy: 'raise the limits fs.inotify.* (sysctl)',
   },
   {
     pattern: /no space left on device|ENOSPC|disk quota exceeded/iu,
     why: 'its disk is full',
-    first: 'check the space on its disk (df -h, df -i)',
-    ask: 'disks',
+    remedy: 'check the space on its disk (df -h, df -i)',
+    confirmWith: 'disks',
     isOfNode: true,
   },
   {
     // A unit's sandbox (`ProtectSystem=`) also makes folders read-only. A faulty disk is detected from the host facts.
     pattern: /read-only file ?system|EROFS/iu,
     why: 'a folder that it writes to is read-only',
-    first: 'check why its folder is read-only (findmnt, unit file)',
+    remedy: 'check why its folder is read-only (findmnt, unit file)',
   },
   {
     pattern: /certificate (?:has )?expired|certificate is not yet valid/iu,
     why: 'a certificate that it needs is refused',
-    first: 'renew the certificate that it needs',
-    ask: 'clock',
+    remedy: 'renew the certificate that it needs',
+    confirmWith: 'clock',
   },
   {
     // Many programs make a self-signed certificate at their start, which is no error.
     pattern:
       /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|^self.signed certificate$|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
     why: 'a certificate that it needs is refused',
-    first: 'check that certificate and its issuer',
+    remedy: 'check that certificate and its issuer',
   },
   {
     pattern:
       /could not resolve|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
     why: 'a name that it needs does not resolve there',
-    first: 'check DNS on its node, and the name in its settings',
+    remedy: 'check DNS on its node, and the name in its settings',
   },
   {
     pattern: /too many open files|EMFILE|ENFILE/iu,
     why: 'it has reached its limit of open files',
-    first: 'raise LimitNOFILE=',
+    remedy: 'raise LimitNOFILE=',
   },
   {
     pattern:
       /can't start new thread|cannot fork|unable to create (?:new )?native thread|resource temporarily unavailable|EAGAIN/iu,
-    about: /fork|clone|thread|spawn/iu,
+    contextPattern: /fork|clone|thread|spawn/iu,
     why: 'it has reached its limit of processes',
-    first: 'raise TasksMax= or LimitNPROC=',
+    remedy: 'raise TasksMax= or LimitNPROC=',
   },
   {
     pattern: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
     why: 'it ran out of memory',
-    first: 'check the memory of its node, and its limit',
+    remedy: 'check the memory of its node, and its limit',
     isOfNode: true,
   },
   {
     // Unix sockets are excluded, because their errors are about file permissions.
     pattern: /permission denied|EACCES/iu,
-    about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
+    contextPattern: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
     why: 'it has no permission to bind its port',
-    first: 'check that it may bind its port (CAP_NET_BIND_SERVICE)',
+    remedy: 'check that it may bind its port (CAP_NET_BIND_SERVICE)',
   },
   {
     pattern: /permission denied|EACCES/iu,
     why: 'it has no permission for a file that it needs',
-    first: 'correct owner and mode of its files',
+    remedy: 'correct owner and mode of its files',
     remedyForFile: (path) => `check its access to ${path}`,
   },
   {
     pattern: /no such file or directory|ENOENT/iu,
     why: 'a file that it needs is missing',
-    first: 'restore the missing file',
+    remedy: 'restore the missing file',
     remedyForFile: (path) => `restore ${path}`,
   },
   {
@@ -150,10 +150,10 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern:
       /\bline(?=:? \d)|(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)|(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)|(?:syntax|pars(?:e|ing)) error|(?:error|failed|cannot|unable)(?: \w+)? pars/iu,
     // Errors about requests mention parameters too, so the line must be about a configuration file.
-    about: CONFIGURATION,
+    contextPattern: CONFIGURATION,
     file: CONFIGURATION,
     why: 'its configuration has an error',
-    first: 'correct its configuration',
+    remedy: 'correct its configuration',
     remedyForFile: (path, line) => `correct ${line === undefined ? '' : `line ${line} of `}${path}`,
   },
 ];
@@ -165,11 +165,11 @@ const LINE = /\bline:? (\d{1,6})/iu;
 const PROGRAM = /\/s?bin\//u;
 
 /** The first step for a known error, with the file that its line names. */
-const remedyFor = ({ first, remedyForFile, file }: ErrorPattern, text: string): string => {
+const remedyFor = ({ remedy, remedyForFile, file }: ErrorPattern, text: string): string => {
   const files = [...text.matchAll(FILE)].filter(([match]) => file?.test(match) ?? true);
   const [, path, line = LINE.exec(text)?.[1]] =
     files.find(([match]) => !PROGRAM.test(match)) ?? files.at(-1) ?? [];
-  return path === undefined ? first : (remedyForFile?.(path.replace(/\.$/u, ''), line) ?? first);
+  return path === undefined ? remedy : (remedyForFile?.(path.replace(/\.$/u, ''), line) ?? remedy);
 };
 
 /** Matches errors that the program tolerates: "no such file or directory, using defaults". */
@@ -193,8 +193,10 @@ const patternIn = (record: LogRecord): ErrorPattern | undefined => {
       ({ index }) => masked[index] !== '\0',
     );
   return ERROR_PATTERNS.find(
-    ({ pattern, about, isFrom }) =>
-      (isFrom?.(record) ?? true) && matchesOutsideClientText(pattern) && (about?.test(context) ?? true),
+    ({ pattern, contextPattern, isFrom }) =>
+      (isFrom?.(record) ?? true) &&
+      matchesOutsideClientText(pattern) &&
+      (contextPattern?.test(context) ?? true),
   );
 };
 
@@ -221,7 +223,7 @@ const findPattern = (
     return undefined;
   const matchingRecords = records.filter((_, index) => matches[index] === match);
   const record =
-    matchingRecords.find(({ text }) => remedyFor(match, text) !== match.first) ?? matchingRecords[0];
+    matchingRecords.find(({ text }) => remedyFor(match, text) !== match.remedy) ?? matchingRecords[0];
   return record && { match, record };
 };
 
@@ -247,29 +249,29 @@ export const blamesNode = (records: readonly LogRecord[]): boolean =>
 export const knownError = (
   records: readonly LogRecord[],
   hadClients = false,
-): ((Obstacle | Guess) & Pick<ErrorPattern, 'ask'>) | undefined => {
+): ((Obstacle | Guess) & Pick<ErrorPattern, 'confirmWith'>) | undefined => {
   const { match, record } = findPattern(records) ?? {};
   if (match === undefined || record === undefined) return undefined;
-  const { why, ask } = match;
+  const { why, confirmWith } = match;
   const remedy = remedyFor(match, record.text);
-  const namesFile = remedy !== match.first;
+  const namesFile = remedy !== match.remedy;
   const isGuess = (!namesFile || hadClients) && record.from === 'unit' && !match.isFinal;
-  return isGuess ? { maybe: `${why}: ${remedy}`, ask } : { why, first: remedy, ask };
+  return isGuess ? { maybe: `${why}: ${remedy}`, confirmWith } : { why, remedy, confirmWith };
 };
 
 /** systemd's own exit codes: it could not run the program at all (systemd.exec(5)). */
 const SETUP_EXITS = { min: 200, max: 243 };
 
 const SETUP_OBSTACLES: Readonly<Record<number, Obstacle>> = {
-  200: { why: 'its working directory cannot be entered', first: 'create its WorkingDirectory=' },
-  209: { why: 'its log file cannot be opened', first: 'correct its StandardOutput=' },
-  216: { why: 'its group does not exist there', first: 'create its group, or correct Group=' },
-  217: { why: 'its user does not exist there', first: 'create its user, or correct User=' },
+  200: { why: 'its working directory cannot be entered', remedy: 'create its WorkingDirectory=' },
+  209: { why: 'its log file cannot be opened', remedy: 'correct its StandardOutput=' },
+  216: { why: 'its group does not exist there', remedy: 'create its group, or correct Group=' },
+  217: { why: 'its user does not exist there', remedy: 'create its user, or correct User=' },
   226: {
     why: 'a folder that its unit file names is missing',
-    first: 'create the folders of its ReadWritePaths= and BindPaths=',
+    remedy: 'create the folders of its ReadWritePaths= and BindPaths=',
   },
-  243: { why: 'a credential that it needs cannot be read', first: 'restore its LoadCredential=' },
+  243: { why: 'a credential that it needs cannot be read', remedy: 'restore its LoadCredential=' },
 };
 
 const EXIT_EXEC = 203;
@@ -287,12 +289,12 @@ export const setupError = (exitCode: number, lines: readonly LogLine[]): Obstacl
   );
   if (isExec || isProgramMissing) {
     const why = 'its program is missing, or cannot be executed';
-    return { why, first: `restore its program ${program ?? '(ExecStart=)'}` };
+    return { why, remedy: `restore its program ${program ?? '(ExecStart=)'}` };
   }
   return (
     SETUP_OBSTACLES[exitCode] ?? {
       why: `systemd cannot run it, exit ${exitCode}`,
-      first: 'correct its unit file (systemctl status)',
+      remedy: 'correct its unit file (systemctl status)',
     }
   );
 };

@@ -9,10 +9,10 @@ import type { NodeName } from '../model/inventory.ts';
 import type { LogSample } from '../model/log.ts';
 import type { LogLine } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
+import { createEchoFilter } from './console-requests.ts';
 import { mayExplain, severityOf } from './error-line.ts';
 import { knownRecord } from './known-errors.ts';
-import { ERROR, WARNING } from './model.ts';
-import { createEchoFilter } from './own-requests.ts';
+import { ERROR, WARNING } from './log-types.ts';
 import { filterRecords, type LogRecord, recordsOf, withShortTraces } from './records.ts';
 
 /** Matches the words that vary between lines: numbers, ids, addresses and the parts of dates. */

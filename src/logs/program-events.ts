@@ -2,8 +2,9 @@
  * Derives the state of programs from the log of their manager: supervisord, pm2, Docker or podman. Their control
  * sockets are closed to an account without root, but each logs when a program starts and ends. Pure.
  */
-import type { Program } from '../model/inside.ts';
+
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import type { Program } from '../model/unit-internals.ts';
 
 /**
  * - `stop`: somebody has asked for a stop, so the next `exit` is no failure.

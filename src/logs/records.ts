@@ -5,8 +5,8 @@
 
 import type { LogLine } from '../model/observation.ts';
 import { isError, isErrorText, levelOf, statesReason } from './error-line.ts';
+import { ERROR, INFO, TEXT_CHARS } from './log-types.ts';
 import { withoutPrefix } from './message.ts';
-import { ERROR, INFO, TEXT_CHARS } from './model.ts';
 
 /**
  * The fields are those of the line that has the message: the exception of a trace, the finding of a report, or else the

@@ -124,7 +124,8 @@ const thresholdOf = ({ category, usual }: Series): number =>
 /** How unlikely the run is at the usual share of bad requests: the logarithm of the ratio of the two likelihoods. */
 const surpriseOf = ({ usual }: Series, run: FailureRun): number => {
   // A short past may have had no failure by chance, so two are assumed.
-  const [expected, share] = [(usual.bad + 2) / (total(usual) + 4), badShare(run)];
+  const expected = (usual.bad + 2) / (total(usual) + 4);
+  const share = badShare(run);
   const successTerm = run.good === 0 ? 0 : run.good * Math.log((1 - share) / (1 - expected));
   return share > expected ? run.bad * Math.log(share / expected) + successTerm : 0;
 };
@@ -159,7 +160,7 @@ const isExtraTraffic = ({ category, recent }: Series, run: FailureRun): boolean 
  * A run is `suspected` while the evidence is weak. If the path did not work before, it has failed `always` (since the
  * log began at `firstMs`) or was `untried`. Otherwise the failures are `extra` traffic, or a `new` outage.
  */
-const classifyRun = (series: Series, run: FailureRun, firstMs = 0): RequestFailure['standing'] => {
+const classifyRun = (series: Series, run: FailureRun, firstMs = 0): RequestFailure['novelty'] => {
   if (!isLargeEnough(series, run)) return 'suspected';
   const chanceOfEarlierSuccesses = ((run.good + 1) / (total(run) + 1)) ** series.usual.good;
   if (chanceOfEarlierSuccesses >= COINCIDENCE || badShare(series.usual) >= MAJORITY)
@@ -362,7 +363,7 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
             outcome: commonestOutcome(run),
             count: Math.round(run.bad),
             ...times,
-            standing: status,
+            novelty: status,
             isSurprising,
             ...(path !== '' && !hasEverWorked(history, path) && { hasNeverWorked: true }),
           }
@@ -437,7 +438,7 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   const intervalsSince = (fromMs: number) => history.recent.filter(({ atMs }) => atMs > fromMs);
   const requestsSince = (fromMs: number) => intervalsSince(fromMs).flatMap(({ requests }) => requests);
   const failures = failuresOf(history, nowMs);
-  const outages = failures.filter(({ standing }) => standing === 'new');
+  const outages = failures.filter(({ novelty }) => novelty === 'new');
   const hasFailed = ({ path, outcome }: RequestCount): boolean =>
     isServerError(outcome) || outages.some((one) => one.outcome === outcome && ['', path].includes(one.path));
   const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);

@@ -6,15 +6,15 @@ import type { LogLine, UnitFacts } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import {
   failedBeforeProgram,
+  failedByItself,
   hasFailed,
-  hasGivenUp,
   hasSucceeded,
   hasTimedOut,
   hitStartLimit,
   isActivating,
   isInRestartDelay,
-} from '../model/unit.ts';
-import { WARNING } from './model.ts';
+} from '../model/unit-state.ts';
+import { WARNING } from './log-types.ts';
 import { type LogRecord, recordsOf } from './records.ts';
 
 /** A run at least this long counts as a successful start. */
@@ -65,8 +65,8 @@ const EXITED_WITH_ERROR = /Failed with result '(?:exit-code|core-dump|protocol)'
 /**
  * Whether the unit's processes ended by themselves, or systemd could not start them. Only then does the log say why.
  */
-export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
-  if (hasGivenUp(unit)) return true;
+export const endedByItself = (unit: UnitFacts, lines: readonly LogLine[]): boolean => {
+  if (failedByItself(unit)) return true;
   // At each start, systemd resets the result of the run before, which then remains only in the log.
   const run = failedRun(unit, lines);
   const isExitLine = ({ from, invocation, text }: LogLine) =>
@@ -98,7 +98,7 @@ const LAST_MS = 1000;
 const RECENT_MS = 30_000;
 
 /** The last records of the failed run. Old records count after a timeout, because a hung unit is killed much later. */
-export const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
+export const finalRecordsOf = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogRecord[] => {
   const records = recordsOfFailure(unit, lines);
   const last = records.at(-1);
   const tail = records.filter(

@@ -4,8 +4,8 @@ import { parseJson } from '../model/json.ts';
 import type { LogLine } from '../model/observation.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { levelOf } from './error-line.ts';
+import { INFO, type LogMark, type LogRow, WARNING } from './log-types.ts';
 import { hasFields } from './message.ts';
-import { INFO, type LogMark, type LogRow, WARNING } from './model.ts';
 
 const PRIORITIES = ['emergency', 'alert', 'critical', 'error', 'warning', 'notice', 'info', 'debug'] as const;
 

@@ -34,13 +34,13 @@ const customCommandSchema = z.object({
   adHocLine: z.string().optional(),
 });
 /** A command that the operator has defined in the configuration, or has typed. */
-export type OwnCommand = Shape<typeof customCommandSchema>;
+export type CustomCommand = Shape<typeof customCommandSchema>;
 
 export const requestSchema = z.object({
   verb: z.enum(ALL_VERBS),
   target: targetSchema,
   /** The user-defined command that the verb `run` runs. */
-  own: customCommandSchema.optional(),
+  customCommand: customCommandSchema.optional(),
 });
 export type ActionRequest = Shape<typeof requestSchema>;
 
@@ -57,17 +57,17 @@ export const forecastSchema = z.object({
   /** Nodes whose votes are also missing, because a restart is under way there; absent if there are none. */
   away: z.array(z.string()).optional(),
   /** Why these counts may be too high: "no check reports the voting members". Absent if they are certain. */
-  doubt: z.string().optional(),
+  uncertainty: z.string().optional(),
 });
 export type QuorumForecast = Shape<typeof forecastSchema>;
 
 const leftDownSchema = z.object({ unit: z.string(), why: z.string() });
 /** A unit that is down and that the action does not start, with the reason: "failed, exit 3". */
-export type LeftDown = Shape<typeof leftDownSchema>;
+export type UnitLeftDown = Shape<typeof leftDownSchema>;
 
 const skippedUnitSchema = z.object({ unit: z.string(), condition: z.string() });
 /** A unit that systemd would not start now, with the reason: "ConditionPathExists=/etc/iam.yaml". */
-export type Skipped = Shape<typeof skippedUnitSchema>;
+export type SkippedUnit = Shape<typeof skippedUnitSchema>;
 
 const pendingJobSchema = z.object({
   unit: z.string(),
@@ -119,7 +119,7 @@ const foreignActionSchema = z.object({
   sinceMs: number,
 });
 /** An unfinished action of another console on the same units, or on votes that this action would take away too. */
-export type ForeignAction = Shape<typeof foreignActionSchema>;
+export type OtherConsoleAction = Shape<typeof foreignActionSchema>;
 
 /** The plan for one verb on one target, which is one step of a rollout. */
 export const planSchema = z.object({
@@ -137,7 +137,7 @@ export const planSchema = z.object({
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
   commandLines: z.array(z.string()),
   /** Units that stop with `units` because they require them, nearest first; after a restart they start again. */
-  takesAlong: unitNames,
+  propagatesTo: unitNames,
   /** Stopped units that require `units`; a restart or a start leaves them stopped. */
   leavesStopped: unitNames,
   /** Units that are down and start besides `units`: everything that a bring-up starts, or what a start pulls in. */
@@ -162,12 +162,12 @@ export const planSchema = z.object({
   /** The reasons why the action may not run; empty if it may. */
   refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  typed: z.string().optional(),
+  confirmationText: z.string().optional(),
   risk: riskSchema.optional(),
   /** Actions that must end before this one begins, as the forecasts above assume; absent if there are none. */
-  behind: z.array(precedingActionSchema).optional(),
+  precedingActions: z.array(precedingActionSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
-  beside: z.array(foreignActionSchema).optional(),
+  concurrentActions: z.array(foreignActionSchema).optional(),
 });
 export type Plan = Shape<typeof planSchema>;
 
@@ -206,9 +206,9 @@ export const actionSchema = z.object({
   /** InvocationIDs of the runs that the action started, by unit, added as they are seen. */
   runs: mapOf(z.string(), z.string()).optional(),
   /** Progress or result: "recovered in 6 s". */
-  words: z.string(),
+  message: z.string(),
   /** The text that is stored instead of `words`, if that quotes the output of a user-defined command. */
-  wordsToKeep: z.string().optional(),
+  storedMessage: z.string().optional(),
   /** Identifies the progress of a tracked action, and stays the same while only the times in `words` change. */
   stage: z.string().optional(),
 });

@@ -3,9 +3,9 @@
  * checks. Import the types from cluster.ts, which does not load zod.
  */
 import * as z from 'zod';
+import { MANAGER_NAMES } from './cluster-managers.ts';
 import { logLineSchema } from './log.ts';
-import { MANAGER_NAMES } from './managers.ts';
-import { feedSchema, jobEndSchema, wallSchema } from './observation.ts';
+import { feedSchema, jobEndSchema, wallReadingSchema } from './observation.ts';
 import { failureKindSchema } from './probe-result.ts';
 import { mapOf, type Shape } from './schema.ts';
 import { serviceHistorySchema } from './service-history.ts';
@@ -26,10 +26,10 @@ export const lagSchema = z.object({
   /** Set after this process was suspended: answers from before this wall time are outdated. */
   pausedMs: number.optional(),
   /** This process uses a whole core itself, so the lag is not caused by other work on this host. */
-  isOwnWork: z.boolean(),
+  isCpuBound: z.boolean(),
 });
 /** How far this process is behind with its polls. */
-export type OwnLag = Shape<typeof lagSchema>;
+export type ConsoleLag = Shape<typeof lagSchema>;
 
 export const verdictSchema = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 export type Verdict = Shape<typeof verdictSchema>;
@@ -44,25 +44,25 @@ export const sampleSchema = z.object({
   failure: failureKindSchema.optional(),
 });
 /** One past result of a check, for the latency strip and for counting failures in a row. */
-export type Sample = Shape<typeof sampleSchema>;
+export type CheckSample = Shape<typeof sampleSchema>;
 
 export const clockReadingSchema = z.object({ atMs: number, monotonicMs: number });
 /** A node's monotonic clock at one of our snapshots. */
 export type ClockReading = Shape<typeof clockReadingSchema>;
 
-export const pushedSchema = z.object({
+export const pushedEventsSchema = z.object({
   feeds: z.object({ bus: feedSchema.optional(), journal: feedSchema.optional() }),
   /** Per unit, oldest first, at most LOG_LINES_KEPT. */
   logs: mapOf(z.string(), z.array(logLineSchema)),
   /** Log lines that were lost because they came faster than they can be kept. */
   logsDropped: number,
   /** Absent until a log line with both timestamps has arrived. */
-  wall: wallSchema.optional(),
+  wall: wallReadingSchema.optional(),
   /** How the last systemd job of each unit ended. */
   jobEnds: mapOf(z.string(), jobEndSchema),
 });
 /** Events that a node has pushed over its ssh connection. */
-export type PushedEvents = Shape<typeof pushedSchema>;
+export type PushedEvents = Shape<typeof pushedEventsSchema>;
 
 export const blockerSchema = z.object({ service: z.string(), node: z.string().optional() });
 /** What blocks an instance: another instance, or a whole service that lost its quorum. */
@@ -77,7 +77,7 @@ export type RaftRole = Shape<typeof raftRoleSchema>;
 
 export const replicaSchema = z.object({
   /** `new`: never seen to be current. `unproved`: was current, but nothing shows that it still is. */
-  standing: z.enum(['new', 'current', 'unproved', 'behind']),
+  status: z.enum(['new', 'current', 'unproved', 'behind']),
   /** The leader's `position` at `atMs`, which this member has not reached. `from` was the member's position then. */
   owes: z.object({ position: number, atMs: number, from: number }).optional(),
   /** The node of the leader whose writes this member has missed. Kept until the member has caught up, or leads. */
@@ -110,7 +110,7 @@ export const quorumSchema = z.object({
   needed: number,
   votes: number,
   /** `forming` until the quorum was seen, or until the service's start time has passed. */
-  standing: z.enum(['held', 'lost', 'forming', 'unknown']),
+  status: z.enum(['held', 'lost', 'forming', 'unknown']),
   /** A quorum was seen since our start; from then on too few votes mean `lost`, not `forming`. */
   everHeld: z.boolean().optional(),
   leader: z.string().optional(),
@@ -122,7 +122,7 @@ export const quorumSchema = z.object({
 });
 export type QuorumState = Shape<typeof quorumSchema>;
 
-export const placedSchema = z.object({
+export const managedPlacementSchema = z.object({
   /** Undefined if no drop-in identifies the manager. */
   manager: z.enum(MANAGER_NAMES).optional(),
   /** Where the service runs, or last ran completely: several nodes for a clone, none until it was seen to run. */
@@ -133,7 +133,7 @@ export const placedSchema = z.object({
   copies: nodes.optional(),
 });
 /** The placement of a service whose node is chosen by a cluster manager or an operator. */
-export type Placed = Shape<typeof placedSchema>;
+export type ManagedPlacement = Shape<typeof managedPlacementSchema>;
 
 export const primariesSchema = z.object({
   /** The members that are primaries now, and since when exactly these are. */
@@ -161,7 +161,7 @@ const scheduleSchema = z.object({
 /** How often a check runs, and how many results in a row count. */
 export type CheckSchedule = Shape<typeof scheduleSchema>;
 
-export const optionsSchema = scheduleSchema.extend({
+export const evaluationOptionsSchema = scheduleSchema.extend({
   /** How long after our start an unanswered check waits for the first systemd snapshot before it counts as down, ms. */
   firstPollMs: number,
   /** A certificate that expires within this time causes a warning, ms. */
@@ -178,7 +178,7 @@ export const optionsSchema = scheduleSchema.extend({
   lag: lagSchema.optional(),
 });
 /** The settings of an evaluation. The schedule applies to systemd snapshots, and to checks without their own. */
-export type JudgeOptions = Shape<typeof optionsSchema>;
+export type EvaluationOptions = Shape<typeof evaluationOptionsSchema>;
 
 export const eventSchema = z.object({
   seq: number,

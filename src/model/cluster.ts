@@ -4,33 +4,33 @@
  * evaluated health, such as `ok` or `down`. A finding is one problem, and a capability is something that users can do.
  */
 
-import type { LatestAnswers } from './answers.ts';
 import type {
   Blocker,
+  CheckSample,
   ClockReading,
-  JudgeOptions,
-  Placed,
+  EvaluationOptions,
+  ManagedPlacement,
   Primaries,
   PushedEvents,
   QuorumState,
   RaftRole,
   ReplicaState,
-  Sample,
   Verdict,
 } from './cluster-schema.ts';
+import type { LatestResults } from './collector-results.ts';
+import type { FaultSeries } from './fault-series.ts';
 import type { Finding } from './finding.ts';
 import type { HostFault, HostHistory } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
-import type { LinkState, NodeUnits, ProbeResult, UnitFacts, UnmetConditions } from './observation.ts';
+import type { NodeUnits, ProbeResult, SshState, UnitFacts, UnmetConditions } from './observation.ts';
 import type { PowerTransition, Reason } from './reason.ts';
-import type { FaultSeries } from './series.ts';
 import type { LastRun } from './service-history.ts';
 import type { CapabilityId, ServiceName, Severity, Topology, UnitName } from './topology.ts';
 
 export type * from './cluster-schema.ts';
 
 /** The load on this process, as measured by itself. */
-export type OwnLoad = {
+export type ConsoleLoad = {
   /** The fraction of the last seconds in which this process's event loop was stalled, 0 to 1. */
   readonly lateShare: number;
   /** The total time for which the event loop was stalled within the last half minute, ms. */
@@ -47,24 +47,24 @@ export type CheckFacts = {
   /** The newest result that was as expected; an answer that reports a problem counts as a failure. */
   readonly lastOk?: ProbeResult;
   /** The newest result with an answer, good or bad. */
-  readonly lastAnswer?: ProbeResult;
+  readonly lastResponse?: ProbeResult;
   readonly failuresInRow: number;
   readonly passesInRow: number;
   /** First and last result of the newest run of failures; both are kept after recovery. */
   readonly firstFailure?: ProbeResult;
   readonly lastFailure?: ProbeResult;
   /** Oldest first, at most HISTORY_LENGTH. */
-  readonly history: readonly Sample[];
+  readonly history: readonly CheckSample[];
 };
 
 /** Everything that the reducer remembers. Maps are replaced, never mutated. */
-export type ClusterFacts = LatestAnswers & {
+export type ClusterFacts = LatestResults & {
   readonly startedAtMs: number;
   readonly checks: ReadonlyMap<CheckId, CheckFacts>;
   readonly units: ReadonlyMap<NodeName, NodeUnits>;
   /** Clock readings of each node since its last boot, oldest first, at most HISTORY_LENGTH. */
   readonly clocks: ReadonlyMap<NodeName, readonly ClockReading[]>;
-  readonly links: ReadonlyMap<NodeName, LinkState>;
+  readonly connections: ReadonlyMap<NodeName, SshState>;
   readonly pushed: ReadonlyMap<NodeName, PushedEvents>;
   /** The unmet `Condition…=` settings of units. They are read before a start, and while systemd skips a unit. */
   readonly conditions: ReadonlyMap<NodeName, UnmetConditions>;
@@ -76,12 +76,12 @@ export type ClusterFacts = LatestAnswers & {
  * A unit that is down and has no pending job, although all units that it requires are up. `after` is the required unit
  * whose stop took this one down, and which was then started alone.
  */
-export type LeftBehind = { readonly after: UnitName };
+export type StoppedWithDependency = { readonly after: UnitName };
 
 /**
  * A first-boot step (a one-shot unit that sets a service up) that should be done on its node, and is not.
  * - `failed`: the step failed, or keeps failing.
- * - `left-behind`: see `LeftBehind`.
+ * - `left-behind`: see `StoppedWithDependency`.
  * - `late`: the step has been running for a long time, and may hang.
  * - `held`: a unit that the step requires is down, so the step is not a cause itself.
  */
@@ -102,7 +102,7 @@ export type CheckState = {
   readonly name: string;
   readonly verdict: 'ok' | 'degraded' | 'failing' | 'unknown';
   /** Set if the check shows that clients fail: a page fails to load, or a load balancer's backend has no server. */
-  readonly front?: 'page' | 'no-server' | 'drained';
+  readonly clientFailure?: 'page' | 'no-server' | 'drained';
   /** The backends without a server, and since when the first has none, if the load balancer's log tells. */
   readonly lost?: { readonly backends: readonly string[]; readonly sinceMs: number };
   /** Undefined if there is nothing to report. */
@@ -118,12 +118,12 @@ export type InstanceState = {
   readonly node: NodeName;
   readonly verdict: Verdict;
   /** A label for a table cell: "4 ms", "failed", "no leader", or the status that the service reports. */
-  readonly word: string;
+  readonly label: string;
   /** Undefined for a healthy instance, unless it has a warning. */
   readonly reason: Reason | undefined;
   readonly blockedBy?: Blocker;
   /** Set only while the instance is down because its unit was left behind. */
-  readonly left?: LeftBehind;
+  readonly left?: StoppedWithDependency;
   /** The first-boot step that the instance lacks; set only while it is degraded because of that step. */
   readonly unmet?: UnitName;
   /** Set if the instance is degraded only because the members of its group contradict each other. */
@@ -179,7 +179,7 @@ export type ServiceState = {
   /** The dependency that blocks only some members. The service is degraded, but the fault is elsewhere. */
   readonly partlyBlockedBy?: Blocker;
   /** A direct or indirect dependency that is completely unavailable now. */
-  readonly lacks?: ServiceName;
+  readonly missingDependency?: ServiceName;
   /** The dependency `after` was unavailable and is back since `sinceMs`. This service may need a moment longer. */
   readonly recovers?: { readonly after: ServiceName; readonly sinceMs?: number };
   readonly instances: readonly InstanceId[];
@@ -191,7 +191,7 @@ export type ServiceState = {
   readonly primaries?: Primaries;
   /** Set only for a discovered service. */
   readonly lastRuns?: readonly LastRun[];
-  readonly placed?: Placed;
+  readonly placed?: ManagedPlacement;
   readonly sinceMs: number;
 };
 
@@ -204,7 +204,7 @@ export type LevelState = {
 };
 
 /** None of a node's checks (`checks` is their number) is answered in time, although these instances are active. */
-export type Overdue = { readonly checks: number; readonly instances: readonly InstanceId[] };
+export type OverdueChecks = { readonly checks: number; readonly instances: readonly InstanceId[] };
 
 export type NodeState = {
   readonly name: NodeName;
@@ -225,9 +225,9 @@ export type NodeState = {
   /** Failed units that belong to no failing service; absent if there are none, empty until the node has listed them. */
   readonly failedUnits?: readonly UnitName[];
   readonly sinceMs: number;
-  readonly link: LinkState;
+  readonly connection: SshState;
   /** Set only if ssh reaches the node and no check is answered in time. */
-  readonly overdue?: Overdue;
+  readonly overdue?: OverdueChecks;
 };
 
 /**
@@ -245,7 +245,7 @@ export type RedundancyRisk =
 /** A service that is responsible for the state of a capability. */
 export type CapabilityCause = {
   /** The state of the service: "quorum lost, 1 of 3 votes". */
-  readonly words: string;
+  readonly message: string;
   readonly service: ServiceName;
   readonly risk?: RedundancyRisk;
 };
@@ -269,7 +269,10 @@ export type CapabilityState = {
 export type CauseLabel = 'cause' | 'symptom' | 'suspect' | 'also';
 
 /** A cause in parts, so that its line can be fitted to the width of the screen. */
-export type CauseParts = Pick<Finding, 'id' | 'where' | 'why' | 'log' | 'isOlder' | 'isUnexplained'> & {
+export type CauseParts = Pick<
+  Finding,
+  'id' | 'where' | 'why' | 'log' | 'predatesConsole' | 'isUnexplained'
+> & {
   readonly label: CauseLabel;
   /** "42 s". */
   readonly age: string;
@@ -282,14 +285,14 @@ export type Headline = {
   /** The verdict without maintenance; set only if maintenance covers everything that has failed. */
   readonly verdictWithoutMaintenance?: Verdict;
   /** A problem on this host that affects everything shown about the nodes; shown first. */
-  readonly here?: string;
+  readonly localProblem?: string;
   /** The summary of the first finding. */
   readonly sentence: string;
   readonly users?: string;
   /** The part of `users` that is a guess, which notifications leave out. */
   readonly guess?: string;
   /** The limits of the evidence for "healthy", unless every service answers a health check. */
-  readonly depth?: string;
+  readonly evidenceLimits?: string;
   /** One line: the causes behind the sentence, or else the most important note. */
   readonly cause?: string;
   /** The label of that line; absent for a note. */
@@ -307,7 +310,7 @@ export type ObservedCluster = {
   readonly topology: Topology;
   readonly inventory: Inventory;
   readonly facts: ClusterFacts;
-  readonly options: JudgeOptions;
+  readonly options: EvaluationOptions;
 };
 
 /**
@@ -325,7 +328,7 @@ export type ClusterHealth = ObservedCluster & {
   /** Age of the newest observation, ms; undefined before the first. */
   readonly dataAgeMs?: number;
   /** Age of the oldest answer that is outdated because this process lags, ms; absent if there is none. */
-  readonly oldMs?: number;
+  readonly oldestOutdatedAgeMs?: number;
   /** At least one check runs without TLS verification. */
   readonly insecure: boolean;
 };

@@ -4,7 +4,7 @@ import type { Shape } from './schema.ts';
 
 const connectResultSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
 /** The result of a connection attempt. */
-export type Connection = Shape<typeof connectResultSchema>;
+export type ConnectResult = Shape<typeof connectResultSchema>;
 
 const socketSchema = z.object({
   port: z.number(),
@@ -17,7 +17,7 @@ const socketSchema = z.object({
   /** The unit that owns the socket, if `ss` reports it. */
   unit: z.string().optional(),
 });
-export type Socket = Shape<typeof socketSchema>;
+export type ListeningSocket = Shape<typeof socketSchema>;
 
 const limitUseSchema = z.object({ used: z.number(), limit: z.number() });
 export type LimitUse = Shape<typeof limitUseSchema>;

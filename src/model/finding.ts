@@ -1,10 +1,10 @@
 /**
  * Defines the finding, which is the one record of a problem in a cluster, and the subjects that a finding can be about.
- * `diagnose/judge.ts` produces the ranked list of findings that the screen and all commands read.
+ * `diagnose/evaluate.ts` produces the ranked list of findings that the screen and all commands read.
  */
 
 import type { ActionTarget } from './action.ts';
-import { targetName, targetWord } from './actions/action-name.ts';
+import { targetName, targetShortName } from './actions/action-name.ts';
 import type { Verdict } from './cluster-schema.ts';
 import type { InstanceId, NodeName } from './inventory.ts';
 import type { Reason } from './reason.ts';
@@ -35,15 +35,15 @@ export const subjectName = (subject: Subject): string =>
   subject.kind === 'service' ? subject.service : targetName(subject);
 
 /** The subject's name without its node. */
-export const subjectWord = (subject: Subject): string =>
-  subject.kind === 'service' ? subject.service : targetWord(subject);
+export const subjectShortName = (subject: Subject): string =>
+  subject.kind === 'service' ? subject.service : targetShortName(subject);
 
 /** Undefined for a service as a whole. */
 export const subjectNode = (subject: Subject): NodeName | undefined =>
   subject.kind === 'service' ? undefined : subject.node;
 
 export const isSameSubject = (a: Subject, b: Subject): boolean =>
-  a.kind === b.kind && subjectNode(a) === subjectNode(b) && subjectWord(a) === subjectWord(b);
+  a.kind === b.kind && subjectNode(a) === subjectNode(b) && subjectShortName(a) === subjectShortName(b);
 
 export const hasSubject = ({ subjects }: Pick<Finding, 'subjects'>, subject: Subject): boolean =>
   subjects.some((candidate) => isSameSubject(candidate, subject));
@@ -52,7 +52,7 @@ export const hasSubject = ({ subjects }: Pick<Finding, 'subjects'>, subject: Sub
 export const hasRecurringCause = (
   { causes }: { readonly causes: readonly Finding[] },
   subject: Subject,
-): boolean => causes.some((cause) => cause.rhythm !== undefined && hasSubject(cause, subject));
+): boolean => causes.some((cause) => cause.recurrence !== undefined && hasSubject(cause, subject));
 
 /**
  * The strength of the evidence for a statement.
@@ -60,7 +60,7 @@ export const hasRecurringCause = (
  * - `inferred`: deduced from what was observed.
  * - `guessed`: based on closeness in time, on what is usual for such software, or on a pattern in a log.
  */
-export type Grade = 'seen' | 'inferred' | 'guessed';
+export type EvidenceGrade = 'seen' | 'inferred' | 'guessed';
 
 /** A guess is not a string, so the compiler keeps it out of headlines, steps and notifications. Only clues show it. */
 export type Guess = { readonly maybe: string };
@@ -136,7 +136,7 @@ export type Priority = (typeof PRIORITIES)[number];
  * - `same-node`: the fault is in the effect's node, such as its disk or its network.
  * - `same-group`: the effect is a service or a member that lacks other members.
  */
-export const BASES = [
+export const CAUSAL_BASES = [
   'direct',
   'dependency',
   'observed-wait',
@@ -144,7 +144,7 @@ export const BASES = [
   'same-node',
   'same-group',
 ] as const;
-export type Basis = (typeof BASES)[number];
+export type Basis = (typeof CAUSAL_BASES)[number];
 
 /** One edge of the causal graph. Without `cause`, it ends at the finding that lists it. */
 export type CausalEdge = {
@@ -205,16 +205,16 @@ export type Finding = {
   /** When the problem was first seen. */
   readonly sinceMs: number;
   /** The problem began before the console started, so `sinceMs` comes from systemd or from a certificate. */
-  readonly isOlder?: boolean;
+  readonly predatesConsole?: boolean;
   /** The interval in which the first subject changed. */
-  readonly changed: ChangeInterval;
-  readonly shared?: SharedTag;
+  readonly changeInterval: ChangeInterval;
+  readonly sharedTag?: SharedTag;
   /** Set for a recurring fault, whose finding keeps its id between the episodes. */
-  readonly rhythm?: Recurrence;
+  readonly recurrence?: Recurrence;
   /** The episodes are orderly restarts or boots, of which a rollout adds one itself. */
   readonly isRestartSeries?: boolean;
   /** The subjects lacked this service until a moment ago, and are still recovering. */
-  readonly after?: ServiceName;
+  readonly recoveringAfter?: ServiceName;
   /** Maintenance covers the whole finding, so it ranks low, has no steps and pages nobody. */
   readonly inMaintenance?: boolean;
   /** Some service serves nobody because of this cause. */
@@ -240,7 +240,7 @@ export const hasOnlyAnomaly = ([first]: readonly Finding[]): boolean => first?.r
 export type Evidence = {
   /** `cause`: all subjects of a finding together. */
   readonly subject: Subject | { readonly kind: 'cause'; readonly where: string };
-  readonly words: string;
+  readonly message: string;
   /** Why the next link explains this one. */
   readonly basis?: Basis;
   /** Set on the link where the chain ends. */

@@ -67,7 +67,7 @@ export const hostHistorySchema = z.object({
   /** CPU usage of all cores since the previous reading, in percent. */
   cpu: optionalNumber,
   /** The scarce resources. The thresholds have hysteresis, so earlier readings count too. */
-  lacks: z.array(scarceResourceSchema).optional(),
+  shortages: z.array(scarceResourceSchema).optional(),
   /** An older reading, from which the fill rate of the disks is computed. */
   before: hostSchema.optional(),
   /** A reading that is newer than `before`, and replaces it when that is too old. */
@@ -98,6 +98,6 @@ export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
 export type ShutdownFault = { readonly kind: 'shutdown' } & NonNullable<HostFacts['shutdown']>;
 
 /** A round trip to the node takes `ms`, and much less to the others. */
-export type SlowLinkFault = { readonly kind: 'slow-link'; readonly ms: number };
+export type SlowNetworkFault = { readonly kind: 'slow-link'; readonly ms: number };
 
-export type HostFault = SlowLinkFault | DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;
+export type HostFault = SlowNetworkFault | DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;

@@ -1,7 +1,7 @@
 /** The nodes of one cluster, their tags, and the type of a check that is bound to a node. */
 
 import type { ClusterNode, Inventory } from './inventory-schema.ts';
-import { type CheckSpec, DOOR, type Door, type ServiceName } from './topology.ts';
+import { type CheckSpec, ENTRY_POINT_SERVICE, type EntryPoint, type ServiceName } from './topology.ts';
 
 export type { ClusterNode, Inventory };
 
@@ -33,31 +33,41 @@ export type CheckTarget = {
 };
 
 /** The default name of a cluster. */
-export const UNNAMED = 'cluster';
+export const DEFAULT_CLUSTER_NAME = 'cluster';
 
 export const instanceId = (service: ServiceName, node: NodeName): InstanceId => `${service}@${node}`;
 export const checkId = (instance: InstanceId, check: string): CheckId => `${instance}#${check}`;
 
-export const doorTarget = ({ check: spec, from: node = '' }: Door): CheckTarget => {
+export const entryPointTarget = ({ check: spec, from: node = '' }: EntryPoint): CheckTarget => {
   const { host = '', port } = spec;
-  const instance = instanceId(DOOR, node);
+  const instance = instanceId(ENTRY_POINT_SERVICE, node);
   const id = checkId(instance, spec.id);
   const via = node === '' ? 'direct' : 'ssh';
-  return { id, instance, service: DOOR, node, spec, host, port, via, serverName: spec.site ?? host };
+  return {
+    id,
+    instance,
+    service: ENTRY_POINT_SERVICE,
+    node,
+    spec,
+    host,
+    port,
+    via,
+    serverName: spec.site ?? host,
+  };
 };
 
 /** Returns the arguments of `ssh` for a command that is shown to the operator. */
-export const sshWords = ({ name, ssh = name, sshOptions = [] }: Partial<ClusterNode>): string =>
+export const sshArgumentsText = ({ name, ssh = name, sshOptions = [] }: Partial<ClusterNode>): string =>
   [...sshOptions.map((option) => `-o ${option}`), ssh].join(' ');
 
 /** The tag in `@storage`, which means all nodes with the tag `storage`; undefined for any other word. */
-export const tagInWord = (argument: string): string | undefined =>
+export const parseTagArgument = (argument: string): string | undefined =>
   argument.startsWith('@') ? argument.slice(1) : undefined;
 
 export const nodesTagged = ({ nodes }: Pick<Inventory, 'nodes'>, tag: string): readonly NodeName[] =>
   nodes.filter(({ tags }) => tags.includes(tag)).map(({ name }) => name);
 
 /** Every tag once, written as `@tag`. */
-export const tagText = ({ nodes }: Pick<Inventory, 'nodes'>): readonly string[] => [
+export const allTagArguments = ({ nodes }: Pick<Inventory, 'nodes'>): readonly string[] => [
   ...new Set(nodes.flatMap(({ tags }) => tags.map((tag) => `@${tag}`))),
 ];

@@ -3,62 +3,62 @@
 import type { UnitFacts } from './observation.ts';
 import type { LoadFaultKind, SkippedBy, UnitNoteKind } from './reason.ts';
 import { isUserUnit, systemctlText } from './topology/service-units.ts';
-import { isDisabled, isUnreadable, loadFaultOf } from './unit.ts';
+import { isDisabled, isUnreadable, loadFaultOf } from './unit-state.ts';
 
 export type LoadFault = {
   readonly kind: LoadFaultKind;
   /** The label for a table cell. */
-  readonly word: string;
-  readonly words: string;
+  readonly label: string;
+  readonly message: string;
   /** The short remedy, for a row. */
   readonly remedy: string;
   /** The description for a service that works despite the fault. */
-  readonly yet: string;
+  readonly textWhileRunning: string;
   /** The remedy in full; `unit` is the unit's name. */
   readonly advice: (unit: string) => string;
 };
 
 export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, Omit<LoadFault, 'kind'>>> = {
   'not-found': {
-    word: 'no unit',
-    words: 'no such unit',
+    label: 'no unit',
+    message: 'no such unit',
     remedy: 'deploy it',
-    yet: 'runs, but systemd knows no such unit',
+    textWhileRunning: 'runs, but systemd knows no such unit',
     advice: (unit) => `deploy ${unit} here, or take the service off this node in the configuration`,
   },
   masked: {
-    word: 'masked',
-    words: 'unit is masked',
+    label: 'masked',
+    message: 'unit is masked',
     remedy: 'unmask it',
-    yet: 'runs, but its unit is masked',
+    textWhileRunning: 'runs, but its unit is masked',
     advice: (unit) => `${systemctlText('unmask', unit)}, then start it`,
   },
   'bad-setting': {
-    word: 'bad unit',
-    words: 'unit file has a bad setting',
+    label: 'bad unit',
+    message: 'unit file has a bad setting',
     remedy: 'fix it',
-    yet: 'runs, but its unit file has a bad setting',
+    textWhileRunning: 'runs, but its unit file has a bad setting',
     advice: (unit) => `systemd-analyze verify ${unit} shows it; then systemctl daemon-reload`,
   },
   error: {
-    word: 'bad unit',
-    words: 'unit file cannot be read',
+    label: 'bad unit',
+    message: 'unit file cannot be read',
     remedy: 'fix it',
-    yet: 'runs, but its unit file cannot be read',
+    textWhileRunning: 'runs, but its unit file cannot be read',
     advice: (unit) => `systemd-analyze verify ${unit} shows why; then systemctl daemon-reload`,
   },
   'no-manager': {
-    word: 'no linger',
-    words: 'systemd does not run for its account',
+    label: 'no linger',
+    message: 'systemd does not run for its account',
     remedy: 'loginctl enable-linger',
-    yet: 'runs, but systemd does not run for its account',
+    textWhileRunning: 'runs, but systemd does not run for its account',
     advice: () => 'loginctl enable-linger starts it, now and at each boot',
   },
   frozen: {
-    word: 'frozen',
-    words: 'unit is frozen',
+    label: 'frozen',
+    message: 'unit is frozen',
     remedy: 'thaw it',
-    yet: 'runs, but its unit is frozen',
+    textWhileRunning: 'runs, but its unit is frozen',
     advice: (unit) => systemctlText('thaw', unit),
   },
 };
@@ -85,11 +85,11 @@ export const skipAdvice = (unit: string): string =>
 export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };
 
 /** Whether `systemctl --user` gave no answer about this user unit, not even whether the account's systemd runs. */
-export const isUnanswered = (facts: UnitFacts): boolean =>
+export const isUserManagerUnresponsive = (facts: UnitFacts): boolean =>
   isUnreadable(facts) && isUserUnit(facts.unit) && facts.account === undefined;
 
 const unreadableAdvice = (facts: UnitFacts): string =>
-  isUnanswered(facts)
+  isUserManagerUnresponsive(facts)
     ? "systemctl --user gives no answer: the account's systemd hangs, or the key is read-only (docs/security.md)"
     : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
 

@@ -1,6 +1,5 @@
 /** Common lookups and predicates on the units, nodes and services of a cluster. */
 
-import type { Change } from './change.ts';
 import type {
   Cluster,
   ClusterFacts,
@@ -11,11 +10,12 @@ import type {
 } from './cluster.ts';
 import { type Finding, type Subject, subjectName } from './finding.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
-import type { LinkState, LogLine, SshFailure, UnitFacts } from './observation.ts';
+import type { Change } from './node-changes.ts';
+import type { LogLine, SshFailure, SshState, UnitFacts } from './observation.ts';
 import { serviceByName, stepByName } from './topology/graph.ts';
 import { hasUnit } from './topology/service-units.ts';
 import type { ServiceName, UnitName } from './topology.ts';
-import { unitIn } from './unit.ts';
+import { unitIn } from './unit-state.ts';
 
 type WithFacts = Pick<ObservedCluster, 'facts'>;
 type WithInstances = Pick<ClusterHealth, 'instances'>;
@@ -35,11 +35,11 @@ export const passesChecks = ({
 export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName): ClusterNode | undefined =>
   nodes.find((node) => node.name === name);
 
-export const isLinkUp = ({ facts }: WithFacts, node: NodeName): boolean =>
-  facts.links.get(node)?.state === 'up';
+export const isSshUp = ({ facts }: WithFacts, node: NodeName): boolean =>
+  facts.connections.get(node)?.state === 'up';
 
 /** Whether neither the checks nor ssh reach the node. */
-export const isOutOfReach = ({ nodes }: Pick<ClusterHealth, 'nodes'>, node: NodeName): boolean =>
+export const isNodeUnreachable = ({ nodes }: Pick<ClusterHealth, 'nodes'>, node: NodeName): boolean =>
   nodes.get(node)?.reachable === false;
 
 /** The newest facts of a unit on a node, however old. */
@@ -209,26 +209,26 @@ export const checkRouteOf = (
 };
 
 /** Why ssh to a node fails; while it reconnects, why the previous attempt failed. */
-export const sshFailureOf = (ssh: LinkState | undefined): SshFailure | undefined => {
+export const sshFailureOf = (ssh: SshState | undefined): SshFailure | undefined => {
   if (ssh?.state === 'failed') return ssh.failure;
   return ssh?.state === 'connecting' ? ssh.after : undefined;
 };
 
 /** Whether ssh needs the operator: to enter a password, code or passphrase, confirm a host key, or fix the login. */
-export const needsPerson = (ssh: LinkState | undefined): boolean =>
+export const needsOperator = (ssh: SshState | undefined): boolean =>
   ssh?.state === 'failed' &&
   ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(ssh.failure.kind);
 
 /** Whether `:log in` starts another attempt: the login needs the operator, or its next attempt may be far away. */
-export const canLogInAgain = (ssh: LinkState | undefined): boolean =>
-  needsPerson(ssh) || (ssh?.state === 'failed' && ssh.failure.mayAwaitSignOn === true);
+export const canLogInAgain = (ssh: SshState | undefined): boolean =>
+  needsOperator(ssh) || (ssh?.state === 'failed' && ssh.failure.mayAwaitSignOn === true);
 
 /** Whether ssh works but systemd does not answer, as in rescue mode, where even D-Bus is stopped. */
-export const isSystemdSilent = (ssh: LinkState | undefined): boolean =>
+export const isSystemdSilent = (ssh: SshState | undefined): boolean =>
   ssh?.state === 'failed' && ssh.failure.kind === 'no-systemd';
 
 /** Whether commands reach the node, even if its systemd does not answer. */
-export const isConnected = (ssh: LinkState | undefined): boolean =>
+export const isConnected = (ssh: SshState | undefined): boolean =>
   ssh?.state === 'up' || isSystemdSilent(ssh);
 
 /** The changes that a node has listed, followed by changed files of its units in places that the list omits. */
@@ -257,6 +257,7 @@ export const unreadNodes = ({ inventory, facts }: ClusterHealth): readonly NodeN
 export const suspectInstances = oncePerCluster((cluster) =>
   [...cluster.instances.values()].filter(
     (instance) =>
-      (isUnhealthy(instance) || instance.verdict === 'starting') && !isOutOfReach(cluster, instance.node),
+      (isUnhealthy(instance) || instance.verdict === 'starting') &&
+      !isNodeUnreachable(cluster, instance.node),
   ),
 );

@@ -25,7 +25,7 @@ export const reachedLimit = (memory: UnitMemory | undefined): ReachedLimit | und
 export const isThrottled = ({ used, high }: MemoryUse): boolean => isFull({ used }, high);
 
 /** Reduces a killed unit's memory figures to those that are displayed, so that equal texts are equal values. */
-export const shownMemory = (memory: UnitMemory): UnitMemory => {
+export const displayedMemory = (memory: UnitMemory): UnitMemory => {
   const reached = reachedLimit(memory);
   if (reached?.slice !== undefined) {
     return { slice: { name: reached.slice, limit: reached.bytes, peak: reached.bytes } };

@@ -7,24 +7,24 @@ import * as z from 'zod';
 import { failedAttemptSchema } from './attempt-schema.ts';
 import { balancerReadingSchema } from './backends.ts';
 import { blindSpotSchema } from './blind-spot.ts';
-import { changesSchema } from './change.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
 import { hostSchema } from './host.ts';
-import { programSchema, titleReadingSchema } from './inside.ts';
 import type { NodeName } from './inventory.ts';
-import { linkSchema } from './link.ts';
 import { logErrorsSchema, logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
-import { resultSchema } from './probe-result.ts';
+import { changesSchema } from './node-changes.ts';
+import { probeResultSchema } from './probe-result.ts';
 import { processStatsSchema } from './process-stats.ts';
 import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 import { shutdownSchema } from './shutdown.ts';
+import { sshStateSchema } from './ssh-state.ts';
 import { limitsSchema, queuesSchema, trafficSchema, waitsSchema } from './traffic.ts';
 import { unitContentsSchema } from './unit-contents.ts';
+import { programSchema, titleReadingSchema } from './unit-internals.ts';
 
-export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
 export type * from './probe-result.ts';
+export type { SshFailure, SshFailureKind, SshState } from './ssh-state.ts';
 
 const units = z.array(z.string());
 const number = z.number();
@@ -112,7 +112,7 @@ const crashSeriesSchema = recurrenceSchema.extend({
 export type CrashSeries = Shape<typeof crashSeriesSchema>;
 
 const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
-/** A program that decides on which node a unit runs: see `managers.ts`. */
+/** A program that decides on which node a unit runs: see `cluster-managers.ts`. */
 export type ManagerName = Shape<typeof managerSchema>;
 
 const unitSchema = z.object({
@@ -209,7 +209,7 @@ export type JobEnd = Shape<typeof jobEndSchema>;
 /** One line of a unit's log, sanitised. */
 export type LogLine = Shape<typeof logLineSchema>;
 
-export const wallSchema = z.object({
+export const wallReadingSchema = z.object({
   /** The node's wall clock, µs since the epoch. */
   atUs: number,
   /** The node's monotonic clock, µs since the start of `boot`. */
@@ -218,7 +218,7 @@ export const wallSchema = z.object({
   boot: z.string(),
 });
 /** The same moment on both clocks of a node, taken from an entry of its journal. */
-export type WallReading = Shape<typeof wallSchema>;
+export type WallReading = Shape<typeof wallReadingSchema>;
 
 const feedNameSchema = z.enum(['bus', 'journal']);
 /** The streams that a node pushes over ssh: systemd's D-Bus signals, and the lines of its journal. */
@@ -330,7 +330,7 @@ const restartSeriesSchema = recurrenceSchema.extend({
 });
 export type RestartSeries = Shape<typeof restartSeriesSchema>;
 
-export const nodeAnswersSchema = z.object({
+export const nodeResultsSchema = z.object({
   /** The dependencies of those units that the node's systemd has loaded. */
   relations: z.array(relationsSchema),
   /** Read when an action is planned on the node. A unit that is missing could not be read. */
@@ -367,11 +367,11 @@ export const nodeAnswersSchema = z.object({
   /** The blind spots of all collectors. */
   blindSpots: z.array(blindSpotSchema),
 });
-/** A node's answers to the collectors of which only the latest answer counts. `answers.ts` has a row for each. */
-export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
+/** A node's answers to the collectors of which only the latest answer counts. `collector-results.ts` has a row for each. */
+export type NodeResults = Shape<typeof nodeResultsSchema>;
 
-export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {
-  [Kind in Name]: { readonly kind: Kind; readonly node: NodeName; readonly answer: NodeAnswers[Kind] };
+export type ResultObservation<Name extends keyof NodeResults = keyof NodeResults> = {
+  [Kind in Name]: { readonly kind: Kind; readonly node: NodeName; readonly response: NodeResults[Kind] };
 }[Name];
 
 const nodeObservationKeys = <Kind extends string>(kind: Kind) => ({
@@ -379,17 +379,17 @@ const nodeObservationKeys = <Kind extends string>(kind: Kind) => ({
   node: z.string(),
 });
 
-const resultObservations = Object.entries(nodeAnswersSchema.shape).map(
+const resultObservations = Object.entries(nodeResultsSchema.shape).map(
   ([name, result]) =>
-    z.object({ ...nodeObservationKeys(name), answer: result }) as z.ZodType<AnswerObservation> &
+    z.object({ ...nodeObservationKeys(name), response: result }) as z.ZodType<ResultObservation> &
       z.core.$ZodTypeDiscriminable,
 );
 
 export const observationSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('probe'), check: checkIdSchema, result: resultSchema }),
+  z.object({ kind: z.literal('probe'), check: checkIdSchema, result: probeResultSchema }),
   z.object({ ...nodeObservationKeys('units'), snapshot: snapshotSchema }),
   z.object({ ...nodeObservationKeys('host'), host: hostSchema }),
-  z.object({ ...nodeObservationKeys('link'), link: linkSchema }),
+  z.object({ ...nodeObservationKeys('connection'), connection: sshStateSchema }),
   // `unmet` has those of the `asked` units that systemd would not start now, each with its unmet condition.
   z.object({ ...nodeObservationKeys('conditions'), asked: units, unmet: conditionsSchema }),
   // Pushed between two snapshots: one unit as it is at `atMs`.
@@ -402,7 +402,7 @@ export const observationSchema = z.discriminatedUnion('kind', [
     /** The number of further lines that were dropped. */
     dropped: number,
     /** Taken from the newest line that has both times. */
-    wall: wallSchema.optional(),
+    wall: wallReadingSchema.optional(),
     /** The lines were read from the past, so they belong before those that are known. */
     isBacklog: z.literal(true).optional(),
   }),

@@ -1,6 +1,6 @@
 /** The schema of the result of a probe, which is one run of a health check: its response or failure, and its timing. */
 import * as z from 'zod';
-import { answerSchema } from './answer-schema.ts';
+import { checkResponseSchema } from './checks/response-schema.ts';
 import type { Shape } from './schema.ts';
 
 const number = z.number();
@@ -75,12 +75,12 @@ const probeKeys = {
   fromNode: z.string().optional(),
 };
 
-export const resultSchema = z.discriminatedUnion('ok', [
-  z.object({ ...probeKeys, ok: z.literal(true), answer: answerSchema }),
+export const probeResultSchema = z.discriminatedUnion('ok', [
+  z.object({ ...probeKeys, ok: z.literal(true), response: checkResponseSchema }),
   z.object({
     ...probeKeys,
     ok: z.literal(false),
-    answer: answerSchema.optional(),
+    response: checkResponseSchema.optional(),
     failure: z.object({
       kind: failureKindSchema,
       /** One sanitised line: "503 Service Unavailable", "connect ECONNREFUSED 10.0.0.2:2379". */
@@ -90,6 +90,6 @@ export const resultSchema = z.discriminatedUnion('ok', [
 ]);
 /**
  * The result of one probe. `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or
- * text, DNS rcode and address). The fields of the body are evaluated later, in `facts/answer.ts`.
+ * text, DNS rcode and address). The fields of the body are evaluated later, in `facts/health-response.ts`.
  */
-export type ProbeResult = Shape<typeof resultSchema>;
+export type ProbeResult = Shape<typeof probeResultSchema>;

@@ -7,7 +7,7 @@ import type { Verb } from './action.ts';
 import { verbs } from './actions/verbs.ts';
 import type { UnitSettings } from './observation.ts';
 import type { UnitName } from './topology.ts';
-import { isLoaded } from './unit.ts';
+import { isLoaded } from './unit-state.ts';
 
 /** A kill is not a systemd job, but is treated like one because it also affects other units. */
 export const JOB_TYPES = ['start', 'restart', 'stop', 'kill', 'reload'] as const;
@@ -17,9 +17,9 @@ export const isJobType = (kind: string): kind is JobType => JOB_TYPES.some((type
 
 /** The entries of `RuntimeDirectory=` that systemd deletes when the unit is interrupted by a job of this type. */
 export const removedDirectories = (unit: UnitSettings | undefined, type: string): readonly string[] => {
-  const [preserve] = valuesOf(unit, 'RuntimeDirectoryPreserve');
+  const [preserve] = settingValues(unit, 'RuntimeDirectoryPreserve');
   const isPreserved = preserve === 'yes' || (preserve === 'restart' && type === 'restart');
-  return unit?.isActive && !isPreserved ? valuesOf(unit, 'RuntimeDirectory') : [];
+  return unit?.isActive && !isPreserved ? settingValues(unit, 'RuntimeDirectory') : [];
 };
 
 /** Whether a plan with this verb depends on the settings of its units. */
@@ -81,11 +81,11 @@ export const UNIT_SETTINGS = [
 export type SettingName = keyof typeof DEPENDENCIES | (typeof UNIT_SETTINGS)[number];
 
 /** The values of a setting; empty if it is off or was not read. */
-export const valuesOf = (unit: UnitSettings | undefined, name: SettingName): readonly string[] =>
+export const settingValues = (unit: UnitSettings | undefined, name: SettingName): readonly string[] =>
   unit?.values.get(name) ?? [];
 
 export const isOneshot = (unit: UnitSettings | undefined): boolean =>
-  valuesOf(unit, 'Type').includes('oneshot');
+  settingValues(unit, 'Type').includes('oneshot');
 
 /** The targets of systemd.special(7) that set up the operating system. They pull in many units, but no application. */
 const SYSTEM_TARGET =

@@ -8,14 +8,14 @@
 
 import type { BodyField } from './checks/check-kind.ts';
 import type { DiskFault } from './host.ts';
-import type { InnerFault } from './inside.ts';
 import type { NodeName } from './inventory.ts';
 import type { ManagerName, ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ProcessFault } from './process-stats.ts';
 import type { ServiceName, UnitName } from './topology.ts';
+import type { InternalFault } from './unit-internals.ts';
 
 /** A defect in the content of a health check's answer. */
-export type AnswerFlaw =
+export type ResponseDefect =
   /**
    * A status field has a bad value. `field` is set if the value is meaningless without it, like `false` or `1`. The
    * other properties come from the topology: `means` describes the fault in plain words, `refuses` says that the
@@ -54,7 +54,7 @@ export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'u
 export type StartProgress = { readonly elapsedMs: number; readonly expectedMs: number };
 
 /** The unit's start job waits for other units; `unit` is set if the awaited one is known. */
-export type Waiting = { readonly kind: 'waiting'; readonly unit?: UnitName };
+export type WaitingReason = { readonly kind: 'waiting'; readonly unit?: UnitName };
 
 export type CheckReason =
   | { readonly kind: 'slow'; readonly ms?: number }
@@ -77,8 +77,8 @@ export type CheckReason =
     }
   /** A valid answer with the wrong content. `code`: an HTTP status other than the expected one, or a DNS rcode. */
   | {
-      readonly kind: 'answer';
-      readonly flaws: readonly AnswerFlaw[];
+      readonly kind: 'response';
+      readonly defects: readonly ResponseDefect[];
       readonly code?: string;
       readonly detail?: string;
       /** The part of the body that names the fault. */
@@ -115,7 +115,7 @@ export type UnitReason =
       readonly end: UnitEnd;
       readonly restarts: number;
       readonly nextTryMs?: number;
-      readonly waits?: Waiting;
+      readonly waits?: WaitingReason;
       readonly crashes?: { readonly count: number; readonly withinMs?: number };
       readonly start?: StartProgress;
     }
@@ -148,7 +148,7 @@ export type UnitReason =
   | { readonly kind: 'overrun' }
   /** The repeating timer that should start the unit will never fire again. */
   | { readonly kind: 'stalled'; readonly timer: string }
-  | Waiting
+  | WaitingReason
   /** `start`: how long the start has taken. `because`: what the checks report meanwhile. */
   | { readonly kind: 'starting'; readonly start?: StartProgress; readonly because?: Reason }
   /** The unit runs, but needs attention, or systemctl cannot show the unit. */
@@ -163,14 +163,14 @@ export type UnitReason =
 
 /**
  * A fault on our side (the host that runs plasmatop, its network or its configuration) that keeps the checks from
- * testing a service. `diagnose/health/our-side.ts` detects these, and `diagnose/detectors/local-faults.ts` describes
+ * testing a service. `diagnose/health/local-faults.ts` detects these, and `diagnose/detectors/local-faults.ts` describes
  * them.
  * - `name`, `route`, `ssh`: the request never reached the node, because DNS, routing or ssh forwarding failed.
  * - `silence`: ssh reaches every node, but all checks time out. `slow`: the checks are slow on every node.
  * - `port`, `no-tls`: the configured port is probably wrong, or does not speak TLS.
  * - `authority`, `server-name`, `handshake`: TLS fails because of the CA, the certificate's name, or the protocol.
  */
-export type OurSideFault =
+export type LocalFaultKind =
   | 'name'
   | 'route'
   | 'ssh'
@@ -185,7 +185,7 @@ export type OurSideFault =
 /** Reasons of an instance, and of the group that it is a member of. */
 export type InstanceReason =
   /** The instance's checks fail because of a fault on our side, so nothing is known about it. */
-  | { readonly kind: 'this-end'; readonly fault: OurSideFault; readonly because: Reason | undefined }
+  | { readonly kind: 'this-end'; readonly fault: LocalFaultKind; readonly because: Reason | undefined }
   /** `checks` of the instance's `total` checks have a problem; `first` describes the first of them. */
   | {
       readonly kind: 'checks';
@@ -215,7 +215,7 @@ export type InstanceReason =
       readonly limit?: number;
     }
   /** The unit runs, but its process titles (as in `ps`) show a fault, or one of its programs or containers fails. */
-  | { readonly kind: 'inside'; readonly fault: InnerFault }
+  | { readonly kind: 'inside'; readonly fault: InternalFault }
   /** Connection attempts from these nodes to the instance's `port` get neither an answer nor a refusal. */
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** The instance fails on a node that cannot store its data. */
@@ -228,7 +228,7 @@ export type InstanceReason =
   /** The instance never joined its group or was never set up, because a first-boot step is not done. */
   | {
       readonly kind: 'unmet-step';
-      readonly lacks: 'join' | 'setup';
+      readonly missingStep: 'join' | 'setup';
       readonly step?: { readonly name: string; readonly because: Reason };
     }
   /** `ms` is the time until the certificate expires, or since it expired. */

@@ -2,12 +2,15 @@
  * A page that is read from the nodes when the operator opens it. Its lines may hold secrets, and are never recorded.
  */
 
-import type { OwnCommand } from './actions/own-command.ts';
+import type { CustomCommand } from './actions/custom-command.ts';
 
 export type RemotePageKind = 'differences' | 'unit' | 'unit-file' | 'output';
 
 /** One sanitised line of a page. */
-export type ReadLine = { readonly text: string; readonly as?: 'heading' | 'note' | 'added' | 'removed' };
+export type RemotePageLine = {
+  readonly text: string;
+  readonly as?: 'heading' | 'note' | 'added' | 'removed';
+};
 
 export type RemotePageRequest = {
   readonly kind: RemotePageKind;
@@ -16,8 +19,8 @@ export type RemotePageRequest = {
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
   /** Only for the `output` of a command that changes nothing. An ad hoc command runs as an action instead. */
-  readonly run?: { readonly own: OwnCommand; readonly nodes: readonly string[] };
+  readonly run?: { readonly customCommand: CustomCommand; readonly nodes: readonly string[] };
 };
 
 /** `lines` is undefined until the nodes have answered. */
-export type RemotePage = { readonly request: RemotePageRequest; readonly lines?: readonly ReadLine[] };
+export type RemotePage = { readonly request: RemotePageRequest; readonly lines?: readonly RemotePageLine[] };

@@ -9,7 +9,7 @@ import type { NodeName } from './inventory.ts';
 export type ResourceRef = Subject | { readonly kind: 'level'; readonly level: number };
 
 /** Splits the id of an instance or a step, such as `chainfire@node02`. Without an @, `node` is empty. */
-export const partsOf = (id: string): { readonly name: string; readonly node: NodeName } => {
+export const splitInstanceId = (id: string): { readonly name: string; readonly node: NodeName } => {
   const separatorIndex = id.lastIndexOf('@');
   return separatorIndex < 0
     ? { name: id, node: '' }
@@ -20,11 +20,11 @@ export const partsOf = (id: string): { readonly name: string; readonly node: Nod
  * Parses the id of a row, such as `instance:chainfire@node02`. Returns undefined without an id, and for a row that is
  * no resource, such as an event (`event:17`) or an operator's action (`act:3`).
  */
-export const refOf = (id: string | undefined): ResourceRef | undefined => {
+export const parseResourceRef = (id: string | undefined): ResourceRef | undefined => {
   const separatorIndex = id?.indexOf(':') ?? -1;
   if (id === undefined || separatorIndex < 0) return undefined;
   const key = id.slice(separatorIndex + 1);
-  const { name, node } = partsOf(key);
+  const { name, node } = splitInstanceId(key);
   switch (id.slice(0, separatorIndex)) {
     case 'instance':
       return node === '' ? undefined : { kind: 'instance', service: name, node };

@@ -18,7 +18,7 @@ const number = z.number();
 
 const rolloutRequestSchema = z.object({
   verb: requestSchema.shape.verb,
-  own: requestSchema.shape.own,
+  customCommand: requestSchema.shape.customCommand,
   targets: z.array(targetSchema),
   /** The targets as text: "chainfire on 3 nodes", "3 marked". */
   name: z.string(),
@@ -72,7 +72,7 @@ export const rolloutPlanSchema = z.object({
   /** The reasons why the rollout may not run; empty if it may. */
   refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  typed: z.string().optional(),
+  confirmationText: z.string().optional(),
   risk: riskSchema.optional(),
 });
 export type RolloutPlan = Shape<typeof rolloutPlanSchema>;
@@ -92,11 +92,11 @@ export type Rollout = {
   readonly plan: RolloutPlan;
   readonly state: Shape<typeof rolloutStateSchema>;
   /** Requested while a step ran; takes effect when that step has ended. */
-  readonly asked?: 'pause' | 'abort';
+  readonly pendingRequest?: 'pause' | 'abort';
   /** Steps that have begun, in the order in which they began, then the others in planned order. */
   readonly steps: readonly RolloutStep[];
   readonly startedAtMs: number;
   readonly endedAtMs?: number;
   /** "waiting for quorum 3/3: chainfire has 2", "aborted; done node01; not started node03". */
-  readonly words: string;
+  readonly message: string;
 };

@@ -12,7 +12,7 @@ export const shutdownSchema = z.object({
   /** The folders in a tmpfs that seem to hold a service's files. */
   memoryFolders: z.array(z.string()).optional(),
   /** The console itself runs on the node. */
-  isOwnHost: z.boolean(),
+  isConsoleHost: z.boolean(),
 });
 /** An absent list could not be read. All texts are sanitised. */
 export type ShutdownFacts = Shape<typeof shutdownSchema>;

@@ -7,9 +7,9 @@ import * as z from 'zod';
 import { bootstrapBlock } from './bootstrap.ts';
 import type { SettingSchemas } from './checks/check-kind.ts';
 import { type AnyCheck, CHECK_KINDS } from './checks/kinds.ts';
-import { titleRulesBlock } from './inside.ts';
 import type { Shape } from './schema.ts';
 import * as blocks from './topology-blocks.ts';
+import { titleRulesBlock } from './unit-internals.ts';
 
 const text = z.string();
 const number = z.number();
@@ -24,12 +24,12 @@ const VALUES: blocks.ValueSchemas = {
 };
 
 /** The schedule of a single check, if the configuration sets one; absent fields are the same as for all checks. */
-export type OwnSchedule = Pick<
+export type ScheduleOverrides = Pick<
   Shape<z.ZodObject<typeof commonCheckKeys>>,
   'intervalMs' | 'isSecondary' | 'timeoutMs' | 'fall'
 >;
 
-export type CheckSpec = AnyCheck & OwnSchedule;
+export type CheckSpec = AnyCheck & ScheduleOverrides;
 
 const commonCheckKeys = {
   id: text,
@@ -40,7 +40,7 @@ const commonCheckKeys = {
   anyAuthority: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
-  /** `intervalMs` applies only while the node is stable (see observe/poll/calm.ts); otherwise the common one does. */
+  /** `intervalMs` applies only while the node is stable (see observe/poll/node-stability.ts); otherwise the common one does. */
   isSecondary: z.boolean().optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
@@ -52,7 +52,7 @@ const SETTINGS: SettingSchemas = {
   hostName: text,
   ipv4: text,
   regularExpression: text,
-  words: z.array(text),
+  argv: z.array(text),
   name: () => text,
   flag: z.boolean(),
   integer: number,
@@ -151,18 +151,18 @@ const entryPointSchema = z.object({
 /**
  * An entry point of the cluster, checked as a new client would use it. Entry points with the same title are redundant.
  */
-export type Door = Shape<typeof entryPointSchema>;
+export type EntryPoint = Shape<typeof entryPointSchema>;
 
 export const topologySchema = z.object({
   ...blocks.topologyKeys(VALUES, stepSchema),
   title: text,
   /** In the documented order, which the screen keeps. */
   services: z.array(serviceSchema),
-  doors: z.array(entryPointSchema).optional(),
+  entryPoints: z.array(entryPointSchema).optional(),
   /** No file describes the cluster: its services were found on its nodes, and some of what is known is a guess. */
-  isFound: z.literal(true).optional(),
+  isDiscovered: z.literal(true).optional(),
   /** The ports of some services have not been probed yet, so their health is known from systemd alone. */
-  isAsking: z.literal(true).optional(),
+  isProbingPorts: z.literal(true).optional(),
   /** Nodes that have not reported which services they run, or whose answer could not be used. */
   unreadNodes: z.array(text).optional(),
   /** The most important fact that could not be discovered about a cluster that no file describes. */

@@ -19,7 +19,7 @@ const requestFailureSchema = z.object({
    * - `untried`: the log has no earlier success for this path.
    * - `always`: the requests have failed since the beginning of the log.
    */
-  standing: z.enum(['suspected', 'new', 'extra', 'untried', 'always']),
+  novelty: z.enum(['suspected', 'new', 'extra', 'untried', 'always']),
   /** The requests failed already at the beginning of the part of the log that was read. */
   mayBeOlder: z.boolean().optional(),
   /** So many requests have failed that the usual errors cannot explain it. */

@@ -34,9 +34,9 @@ export type UnitList = {
   /** systemd has no memory accounting on the node, so `bytes` is the sum of the processes' RSS. */
   readonly isRss?: boolean;
   /** The node has more units than these. */
-  readonly isCut?: boolean;
+  readonly isTruncated?: boolean;
   /** Why there are no units. */
-  readonly lack?: 'no answer' | 'refused';
+  readonly failure?: 'no answer' | 'refused';
 };
 
 /** A node without an entry has not been asked yet. */

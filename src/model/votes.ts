@@ -15,9 +15,9 @@ const ROLES: ReadonlyMap<string, RaftRole> = new Map([
 ]);
 
 /** The role of a member that is temporarily out, such as a sealed Vault. It counts towards the group's size only. */
-export const INACTIVE = 'inactive';
+export const INACTIVE_ROLE = 'inactive';
 
-export const ROLE_WORDS: readonly string[] = [...ROLES.keys(), INACTIVE];
+export const RAFT_ROLE_NAMES: readonly string[] = [...ROLES.keys(), INACTIVE_ROLE];
 
 /** The role that a word in an answer or a topology means; undefined for an unknown word. */
 export const raftRole = (name: string): RaftRole | undefined => ROLES.get(name.toLowerCase());

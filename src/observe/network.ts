@@ -1,7 +1,7 @@
 /** The factories for all network access to nodes. Tests replace them with fakes that use a simulated cluster. */
 import { createProber } from './checks/prober.ts';
-import { createLinks } from './ssh/control.ts';
+import { createSshPool } from './ssh/pool.ts';
 
-export const systemNetwork = { createLinks, createProber } as const;
+export const systemNetwork = { createSshPool: createSshPool, createProber } as const;
 
 export type Network = typeof systemNetwork;

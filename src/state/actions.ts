@@ -8,12 +8,12 @@ import { unitLabel } from '../model/actions/action-name.ts';
 import { hasEnded, singleActionOf } from '../model/actions/rollouts.ts';
 import type { ClusterEvent } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isLinkUp } from '../model/lookup.ts';
+import { isSshUp } from '../model/lookup.ts';
 import type { QueuedJob } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { unitIn } from '../model/unit.ts';
+import { unitIn } from '../model/unit-state.ts';
 import { withUi } from './outcome.ts';
-import { type AppState, type ResourceId, shown, topFrame } from './state.ts';
+import { type AppState, displayedData, type ResourceId, topFrame } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
 /** Returns the id of the rollout's row among the events. */
@@ -21,25 +21,27 @@ export const rolloutRowId = ({ id }: Rollout): ResourceId => `act:${id}`;
 
 /** Returns the rollouts that run, or whose end the operator has not acknowledged, newest first. */
 export const openRollouts = ({ rollouts, ui }: AppState): readonly Rollout[] =>
-  rollouts.filter((rollout) => !hasEnded(rollout) || !ui.noted.has(rollout.id));
+  rollouts.filter((rollout) => !hasEnded(rollout) || !ui.acknowledged.has(rollout.id));
 
 /** Returns this console's running rollouts. An action of another console does not keep this one from quitting. */
-export const ownRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =>
+export const localRunningRollouts = ({ rollouts }: AppState): readonly Rollout[] =>
   rollouts.filter((rollout) => !hasEnded(rollout) && singleActionOf(rollout)?.from === undefined);
 
 /** Acknowledges the result of every ended rollout. Returns the same state if all are acknowledged already. */
-export const noteEnds = (state: AppState): AppState => {
+export const acknowledgeAllResults = (state: AppState): AppState => {
   const endedIds = state.rollouts.filter(hasEnded).map(({ id }) => id);
   if (state.interrupted !== undefined) endedIds.push(state.interrupted.id);
-  if (endedIds.every((id) => state.ui.noted.has(id))) return state;
-  return withUi(state, { noted: new Set(endedIds) });
+  if (endedIds.every((id) => state.ui.acknowledged.has(id))) return state;
+  return withUi(state, { acknowledged: new Set(endedIds) });
 };
 
 /** Acknowledges the end of the rollout under the cursor, because its details were on the screen. */
-export const noteEnd = (state: AppState): AppState => {
+export const acknowledgeSelectedResult = (state: AppState): AppState => {
   const { anchor, subject = anchor?.id } = topFrame(state.ui);
   const rollout = state.rollouts.find((one) => hasEnded(one) && rolloutRowId(one) === subject);
-  return rollout === undefined ? state : withUi(state, { noted: new Set(state.ui.noted).add(rollout.id) });
+  return rollout === undefined
+    ? state
+    : withUi(state, { acknowledged: new Set(state.ui.acknowledged).add(rollout.id) });
 };
 
 /** A systemd job as a row of the events view. systemd does not report when it was queued, so `atMs` is now. */
@@ -57,10 +59,10 @@ export const isQueued = (event: ClusterEvent): event is QueueRow => 'job' in eve
  * topology does not know are left out, because a boot has hundreds of them.
  */
 export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
-  const { facts, cluster, nowMs } = shown(state);
+  const { facts, cluster, nowMs } = displayedData(state);
   const rows = state.inventory.nodes.flatMap(({ name: node }) => {
     const snapshot = facts.units.get(node);
-    if (!isLinkUp(cluster, node)) return [];
+    if (!isSshUp(cluster, node)) return [];
     return (snapshot?.jobs ?? []).flatMap((job): QueueRow[] => {
       // A pushed event may have ended the job since the list was read.
       const unit = unitIn(snapshot, job.unit);

@@ -1,10 +1,10 @@
 /** Handles an ad hoc command: the input of its command line, the request for its plan, and its output page. */
 
-import { adHocCommand, type OwnCommand } from '../model/actions/own-command.ts';
+import { adHocCommand, type CustomCommand } from '../model/actions/custom-command.ts';
 import type { RemotePageRequest } from '../model/remote-page.ts';
+import { customCommandTargets, customCommandTitle, runCustomCommand } from './custom-commands.ts';
 import type { EffectOf } from './effects.ts';
 import { type Outcome, withEffect, withUi } from './outcome.ts';
-import { ownTargets, ownText, runOwn } from './own-commands.ts';
 import { withRemotePage } from './remote-page.ts';
 import { markableIds } from './resolve-target.ts';
 import type { AppState, CommandLine } from './state.ts';
@@ -17,7 +17,7 @@ const WHOLE_NODES = { services: [], oneNode: false };
 export const newCommandLine = (state: AppState): CommandLine | string => {
   // Without marks, a row stands for what it would mark, so that nodes which the filter hides are left out.
   const marks = state.ui.marks.size > 0 ? state.ui.marks : new Set(markableIds(state));
-  const targets = ownTargets(withUi(state, { marks }), WHOLE_NODES);
+  const targets = customCommandTargets(withUi(state, { marks }), WHOLE_NODES);
   return targets.length === 0 ? 'select a node or a service first' : { text: '', targets };
 };
 
@@ -34,13 +34,13 @@ export const typedCommandLine = ({ ui: { commandLine } }: AppState): CommandLine
 };
 
 export const planAdHoc = (state: AppState, { text, targets }: CommandLine): Outcome =>
-  runOwn(withCommandLine(state), adHocCommand(text), targets);
+  runCustomCommand(withCommandLine(state), adHocCommand(text), targets);
 
 /** Runs the confirmed plan, and opens its output page. The marks stay, because another command often follows. */
-export const runAdHoc = (state: AppState, command: OwnCommand, run: EffectOf<'run-plan'>): Outcome => {
+export const runAdHoc = (state: AppState, command: CustomCommand, run: EffectOf<'run-plan'>): Outcome => {
   const outputPage: RemotePageRequest = {
     kind: 'output',
-    service: ownText(command, run.plan.targets),
+    service: customCommandTitle(command, run.plan.targets),
     node: undefined,
   };
   return withEffect(withRemotePage(state, outputPage), { ...run, outputPage });

@@ -1,12 +1,12 @@
 /** Opens the first-boot view by itself when the cluster boots, and leaves it again for an outage. */
 
 import { detectorOf } from '../diagnose/detectors/list.ts';
-import { isTrouble } from '../history/incident/troubled-times.ts';
-import { isSystemBooting } from '../model/unit.ts';
-import { ownRunningRollouts } from './actions.ts';
+import { isProblemVerdict } from '../history/incident/incident-times.ts';
+import { isSystemBooting } from '../model/unit-state.ts';
+import { localRunningRollouts } from './actions.ts';
 import { withUi } from './outcome.ts';
-import { hasBootNews, show } from './stack.ts';
 import type { AppState } from './state.ts';
+import { hasUnfinishedBoot, showView } from './view-stack.ts';
 
 /** True if most nodes are booting and nothing else is wrong. A restart of one service or node does not count. */
 const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
@@ -17,31 +17,33 @@ const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
 
 /** True if the operator has not navigated, filtered or marked, and has no dialog, pause or action in progress. */
 const isIdle = (state: AppState): boolean => {
-  const { stack, remembered, dialog, palette, filter, marks, away } = state.ui;
+  const { stack, remembered, dialog, palette, filter, marks, isTerminalHandedOver } = state.ui;
   const hasMoved = stack.length > 1 || remembered.size > 0 || stack[0].anchor !== undefined;
   const hasFilterOrMarks = filter.editing || filter.text !== '' || marks.size > 0;
   const isBusy =
-    away || (dialog ?? palette ?? state.held) !== undefined || ownRunningRollouts(state).length > 0;
+    isTerminalHandedOver ||
+    (dialog ?? palette ?? state.pausedData) !== undefined ||
+    localRunningRollouts(state).length > 0;
   return !hasMoved && !hasFilterOrMarks && !isBusy;
 };
 
 /** True if the first-boot view would hide a fault: the boot is over, or a cause hides the state of instances. */
 const hidesOutage = (state: AppState): boolean =>
-  isTrouble(state.cluster.verdict) &&
-  (!hasBootNews(state) || state.cluster.causes.some((cause) => detectorOf(cause).hidesInstances));
+  isProblemVerdict(state.cluster.verdict) &&
+  (!hasUnfinishedBoot(state) || state.cluster.causes.some((cause) => detectorOf(cause).hidesInstances));
 
 /** Opens or closes the first-boot view as the facts require. The view is not opened while the operator is busy. */
-export const followBoot = (state: AppState): AppState => {
+export const autoSwitchBootView = (state: AppState): AppState => {
   const { autoBoot, stack, ignored = 'text' } = state.ui;
   // Ignore keys that were typed for the closing view: there `q` goes back, but in the tree it quits.
   if (autoBoot === 'open' && hidesOutage(state))
-    return withUi(show(state, stack[0].view), { autoBoot: 'over', ignored });
+    return withUi(showView(state, stack[0].view), { autoBoot: 'over', ignored });
   if (autoBoot !== 'due' || state.fleet !== undefined || !isClusterBooting(state)) return state;
   return isIdle(state)
-    ? withUi(show(state, 'first-boot'), { autoBoot: 'open' })
+    ? withUi(showView(state, 'first-boot'), { autoBoot: 'open' })
     : withUi(state, { autoBoot: 'over' });
 };
 
 /** Stops the first-boot view from closing automatically. Call this for every key, even a refused one. */
-export const keepView = (state: AppState): AppState =>
+export const cancelBootAutoClose = (state: AppState): AppState =>
   state.ui.autoBoot === 'open' ? withUi(state, { autoBoot: 'over' }) : state;

@@ -3,15 +3,15 @@
  * it a chart with a row for each service or step of one node, the unfolded node.
  */
 
-import type { BootEntry, BootState, NodeBoot } from '../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState, NodeBoot } from '../diagnose/first-boot/boot-types.ts';
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
-import { oncePer, shownCluster } from './derived.ts';
+import { displayedCluster, oncePer } from './derived.ts';
 import type { AppState, ResourceId, Ui } from './state.ts';
 import { nodeRowId, targetOf, unitSubject } from './subjects.ts';
 
 /** The boot progress that the screen shows now. */
-export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
+export const bootOf = oncePer(displayedCluster, (state) => bootProgress(displayedCluster(state)));
 
 /** From this body height on, services outside the boot chain also get a row each in the chart. */
 const ALL_ENTRIES_FROM_ROWS = 26;
@@ -24,7 +24,10 @@ const FAULT_STATES: readonly BootState[] = ['failed', 'left-behind', 'late'];
 type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
 
 /** The rows of a node's chart. The targets at both ends of the chain have none. */
-export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): readonly BootLine[] => {
+export const bootLines = (
+  state: AppState,
+  { node, entries, blockingEntry }: NodeBoot,
+): readonly BootLine[] => {
   const lines = entries.flatMap((entry) => {
     const id = unitSubject(state, entry.unit, node);
     return id === undefined ? [] : [{ id, entry }];
@@ -32,7 +35,8 @@ export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): rea
   if (state.ui.bodyRows >= ALL_ENTRIES_FROM_ROWS || lines.length <= FEW_LINES) return lines;
   const hasChain = lines.some(({ entry }) => entry.inChain);
   return lines.filter(
-    ({ entry }) => !hasChain || entry.inChain || entry === at || FAULT_STATES.includes(entry.state),
+    ({ entry }) =>
+      !hasChain || entry.inChain || entry === blockingEntry || FAULT_STATES.includes(entry.state),
   );
 };
 
@@ -43,9 +47,9 @@ const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
   ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id;
 
 /** Returns the row id of the node that delays the boot; undefined if none does, or if the boot is long past. */
-export const holderRow = (state: AppState): ResourceId | undefined => {
-  const { past, heldBy } = bootOf(state);
-  return past || heldBy === undefined ? undefined : nodeRowId(heldBy.node);
+export const slowestNodeRowId = (state: AppState): ResourceId | undefined => {
+  const { isLongPast, heldBy } = bootOf(state);
+  return isLongPast || heldBy === undefined ? undefined : nodeRowId(heldBy.node);
 };
 
 /** Returns the node to chart: the operator's choice, else that of the selected step, else the slowest node. */
@@ -81,7 +85,7 @@ const groupId = (boot: NodeBoot): ResourceId => {
   const entry = problemOf(boot);
   return entry === undefined
     ? HEALTHY_GROUP_ID
-    : `boot-group:${PROBLEM_STATES.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
+    : `boot-group:${PROBLEM_STATES.indexOf(entry.state)}:${boot.hasSnapshot ? entry.name : ''}`;
 };
 
 /** Returns the row of a group, followed by those of its visible members. A single node needs no group row. */
@@ -128,15 +132,15 @@ export const isUnfolded = (state: AppState, { id, kind, nodes }: MatrixRow): boo
   kind === 'node' ? nodes[0] === unfoldedBoot(state) : state.ui.unfolded.has(id);
 
 /** Returns the change of the UI when this row of the matrix is toggled; undefined for other rows. */
-export const toggledBoot = (state: AppState, id: ResourceId | undefined): Partial<Ui> | undefined => {
+export const bootToggleChange = (state: AppState, id: ResourceId | undefined): Partial<Ui> | undefined => {
   const row = matrixRows(state).find((one) => one.id === id);
   if (row === undefined) return undefined;
   if (row.kind !== 'node') return { unfolded: state.ui.unfolded.symmetricDifference(new Set([row.id])) };
   return { bootNode: isUnfolded(state, row) ? NO_NODE : row.nodes[0].node };
 };
 
-const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
-  `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
+const nodeText = ({ node, done, entries, blockingEntry }: NodeBoot): string =>
+  `${node} boot: ${done} of ${entries.length} steps done${blockingEntry === undefined ? '' : `, ${blockingEntry.name} ${blockingEntry.message}`}`;
 
 /** Returns the row as one line of plain text; undefined if the first-boot view has no such row. */
 export const bootText = (state: AppState, id: ResourceId | undefined): string | undefined => {
@@ -150,5 +154,5 @@ export const bootText = (state: AppState, id: ResourceId | undefined): string | 
   }
   const boot = unfoldedBoot(state);
   const entry = boot && bootLines(state, boot).find((line) => line.id === id)?.entry;
-  return entry && `${entry.name} on ${boot?.node}: ${entry.words || entry.state}`;
+  return entry && `${entry.name} on ${boot?.node}: ${entry.message || entry.state}`;
 };

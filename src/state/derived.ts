@@ -4,13 +4,13 @@ import { plannedSteps } from '../act/plan/steps.ts';
 import { clusterBlindSpots } from '../diagnose/blind-spots.ts';
 import { headlineClues } from '../diagnose/clues/clues.ts';
 import { watchedServices } from '../diagnose/detectors/progress.ts';
-import { capabilityWord } from '../diagnose/impact/capabilities.ts';
+import { capabilityLabel } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
 import { failingRequests, failingRequestsText } from '../diagnose/signals/requests.ts';
 import type { NextStep } from '../diagnose/steps/proposal.ts';
-import { depthOf } from '../diagnose/summary/headline.ts';
+import { checkCoverageText } from '../diagnose/summary/headline.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type AppState, type ResourceId, shown } from './state.ts';
+import { type AppState, displayedData, type ResourceId } from './state.ts';
 
 /** Memoises `compute` by the identity of `keyOf(state)`, because rendering and key handling need the same values. */
 export const oncePer = <Value extends object>(
@@ -30,7 +30,7 @@ export const oncePerState = <Value extends object>(compute: (state: AppState) =>
   oncePer((state) => state, compute);
 
 /** Reuses the last value while all of `inputsOf(state)` are the same, as they often are while the cursor moves. */
-export const whileSame = <Value>(
+export const memoizeByInputs = <Value>(
   inputsOf: (state: AppState) => readonly unknown[],
   compute: (state: AppState) => Value,
 ) => {
@@ -43,27 +43,27 @@ export const whileSame = <Value>(
   };
 };
 
-export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
+export const displayedCluster = (state: AppState): Cluster => displayedData(state).cluster;
 
-export const firstCluesOf = oncePer(shownCluster, (state) => headlineClues(shownCluster(state)));
+export const firstCluesOf = oncePer(displayedCluster, (state) => headlineClues(displayedCluster(state)));
 
-export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownCluster(state)));
+export const requestPathOf = oncePer(displayedCluster, (state) => requestPath(displayedCluster(state)));
 
 /** "New VMs lost; Metrics lost. A create-VM request dies at …", to paste into a message. */
 export const impactText = (state: AppState): string => {
-  const cluster = shownCluster(state);
+  const cluster = displayedCluster(state);
   const losses = [
     ...failingRequests(cluster).map((failing) => failingRequestsText(failing, cluster)),
     ...cluster.capabilities
       .filter((capability) => capability.state !== 'works')
-      .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`),
+      .map((capability) => `${capability.title} ${capabilityLabel(capability.state)}`),
   ];
   const summary = losses.length === 0 ? 'No loss is seen.' : `${losses.join('; ')}.`;
   return `${summary} ${requestPathOf(state).sentence}`.trim();
 };
 
 /** The steps that would repair what is broken, in the order in which to do them. */
-export const nextStepsOf = (state: AppState): readonly NextStep[] => plannedSteps(shownCluster(state));
+export const nextStepsOf = (state: AppState): readonly NextStep[] => plannedSteps(displayedCluster(state));
 
 export const nextStepId = (step: NextStep): ResourceId => `next:${step.id}`;
 
@@ -71,13 +71,15 @@ const ADD_CHECKS_REMEDY = 'add health checks to the topology file, which plasmat
 
 /** The blind spots that the header counts, with what discovery has not found, and the lack of health checks. */
 export const blindSpotListOf = oncePer(
-  shownCluster,
+  displayedCluster,
   (state): readonly { text: string; remedy?: string }[] => {
-    const cluster = shownCluster(state);
+    const cluster = displayedCluster(state);
     const undiscovered = cluster.findings.flatMap(({ kind, summary }) =>
       kind === 'not-found' ? { text: summary } : [],
     );
-    const coverageText = cluster.topology.isAsking ? undefined : depthOf(watchedServices(cluster));
+    const coverageText = cluster.topology.isProbingPorts
+      ? undefined
+      : checkCoverageText(watchedServices(cluster));
     const missingChecks =
       coverageText === undefined ? [] : [{ text: coverageText, remedy: ADD_CHECKS_REMEDY }];
     return [...clusterBlindSpots(cluster), ...undiscovered, ...missingChecks];

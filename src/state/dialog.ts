@@ -4,20 +4,20 @@
  */
 
 import { coversPlan } from '../act/plan/consent.ts';
-import { isAdHoc } from '../model/actions/own-command.ts';
+import { isAdHoc } from '../model/actions/custom-command.ts';
 import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { runAdHoc } from './ad-hoc.ts';
 import { maintenanceRequest } from './maintenance.ts';
-import { type Change, withEffect, withTerminalLent, withUi } from './outcome.ts';
-import type { AppState, Dialog, Ui, Why } from './state.ts';
+import { type StateChange, withEffect, withTerminalHandover, withUi } from './outcome.ts';
+import type { AppState, Dialog, ReasonInput, Ui } from './state.ts';
 import { previewFor } from './unit-preview.ts';
 
 const TYPED_NAME_MAX = 80;
 const REASON_MAX = 200;
 
 /** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
-export const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
+export const INVISIBLE_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
 /** A dialog asks for these in turn, as far as it needs them: a reason, the review of a change, the name, and a yes. */
 export const awaitedInput = (dialog: Dialog): 'reason' | 'review' | 'typed' | 'yes' => {
@@ -25,7 +25,7 @@ export const awaitedInput = (dialog: Dialog): 'reason' | 'review' | 'typed' | 'y
   if (dialog.kind === 'confirm' && dialog.update === 'changed') return 'review';
   const plan = planOf(dialog);
   // A refused plan can only be closed, by any key that says no.
-  return plan?.typed === undefined || plan.refusals.length > 0 ? 'yes' : 'typed';
+  return plan?.confirmationText === undefined || plan.refusals.length > 0 ? 'yes' : 'typed';
 };
 
 /** The plan that a yes would run; undefined for a dialog without one. */
@@ -36,11 +36,11 @@ export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
   dialog !== undefined && (planOf(dialog)?.refusals.length ?? 0) > 0;
 
 /** Returns the identity of the confirmation. A plan that asks for something else is a new confirmation. */
-export const askedOf = (dialog: Dialog): unknown =>
-  dialog.kind === 'confirm' ? (dialog.asked ?? dialog.plan) : dialog.kind;
+export const confirmationIdentity = (dialog: Dialog): unknown =>
+  dialog.kind === 'confirm' ? (dialog.promptedPlan ?? dialog.plan) : dialog.kind;
 
 /** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
-const isArmed = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
+const isArmed = (dialog: Dialog): boolean => dialog.armedFor === confirmationIdentity(dialog);
 
 /** Says why a key came too early for the confirmation. */
 const notReadyText = (dialog: Dialog | undefined): string =>
@@ -49,7 +49,10 @@ const notReadyText = (dialog: Dialog | undefined): string =>
     : 'The key came too early. Read the confirmation, and press it again.';
 
 /** Returns an empty `why` field for a dialog if the configuration requires a reason and the plan is not refused. */
-export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { readonly why?: Why } =>
+export const initialReasonField = (
+  { mode }: AppState,
+  refusals: readonly string[] = [],
+): { readonly why?: ReasonInput } =>
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
 /**
@@ -62,14 +65,14 @@ const hasOperatorRead = (dialog: Dialog): boolean =>
 /** True if the new plan has the same refusals and the same name to type, and does not go beyond the old plan. */
 const needsSameConfirmation = (oldPlan: RolloutPlan, newPlan: RolloutPlan): boolean =>
   oldPlan.refusals.join() === newPlan.refusals.join() &&
-  oldPlan.typed === newPlan.typed &&
+  oldPlan.confirmationText === newPlan.confirmationText &&
   coversPlan(oldPlan, newPlan);
 
 /**
  * Replaces the plan in the dialog by its new version. If that goes beyond the plan that the operator has read, no yes
  * counts until the change is acknowledged. A delay would not do, because the operator may have looked away.
  */
-export const replanned = (
+export const dialogWithNewPlan = (
   state: AppState,
   { of: oldPlan, plan }: { readonly of: RolloutPlan; readonly plan: RolloutPlan },
 ): Dialog | undefined => {
@@ -77,20 +80,20 @@ export const replanned = (
   if (dialog?.kind !== 'confirm' || dialog.plan !== oldPlan) return dialog;
   const wasRefused = oldPlan.refusals.length > 0;
   const isAllowed = plan.refusals.length === 0;
-  const reviewedPlan = dialog.read ?? (!wasRefused && hasOperatorRead(dialog) ? oldPlan : undefined);
+  const reviewedPlan = dialog.reviewedPlan ?? (!wasRefused && hasOperatorRead(dialog) ? oldPlan : undefined);
   const needsReview = isAllowed && reviewedPlan !== undefined && !coversPlan(reviewedPlan, plan);
   const neededReview = dialog.update === 'changed';
   if (needsReview === neededReview && needsSameConfirmation(oldPlan, plan))
-    return { ...dialog, plan, read: reviewedPlan, asked: dialog.asked ?? oldPlan };
+    return { ...dialog, plan, reviewedPlan, promptedPlan: dialog.promptedPlan ?? oldPlan };
 
   // A new confirmation begins. Only the typed reason is kept.
-  const why = isAllowed ? (dialog.why ?? whyOf(state).why) : undefined;
+  const why = isAllowed ? (dialog.why ?? initialReasonField(state).why) : undefined;
   const refusalUpdate = isAllowed && wasRefused ? 'allowed' : undefined;
   return {
     ...dialog,
     plan,
-    read: reviewedPlan,
-    asked: plan,
+    reviewedPlan,
+    promptedPlan: plan,
     why,
     typed: '',
     page: 0,
@@ -106,12 +109,12 @@ export const mayAcknowledge = ({ ui: { dialog } }: AppState): true | string =>
 export const acknowledgeChange = (state: AppState): AppState => {
   const { dialog } = state.ui;
   return dialog?.kind === 'confirm'
-    ? withDialog(state, { ...dialog, read: dialog.plan, update: undefined })
+    ? withDialog(state, { ...dialog, reviewedPlan: dialog.plan, update: undefined })
     : state;
 };
 
 /** True once a reason is typed, otherwise why the dialog cannot go on. */
-export const reasonGiven = ({ mode, ui: { dialog, unreadable } }: AppState): true | string => {
+export const validateReason = ({ mode, ui: { dialog, unreadable } }: AppState): true | string => {
   // The reason is all that maintenance asks for, so it counts as the yes.
   if (dialog?.kind === 'maintenance' && unreadable !== undefined) return unreadable;
   const isMissing =
@@ -124,7 +127,7 @@ export const reasonGiven = ({ mode, ui: { dialog, unreadable } }: AppState): tru
 /** Edits the text typed into the dialog. A yes-or-no confirmation takes no text. */
 export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dialog => {
   if (dialog.why?.given === false) {
-    const text = edit(dialog.why.text).replace(UNSEEN, '');
+    const text = edit(dialog.why.text).replace(INVISIBLE_CHARACTERS, '');
     return { ...dialog, why: { text: [...text].slice(0, REASON_MAX).join(''), given: false } };
   }
   if (dialog.kind !== 'confirm' || awaitedInput(dialog) !== 'typed') return dialog;
@@ -134,59 +137,60 @@ export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dial
 /** Opens `dialog`, or closes the open dialog if it is undefined. */
 export const withDialog = (state: AppState, dialog?: Dialog): AppState => withUi(state, { dialog });
 
-export const turnDialog = (state: AppState, direction: 1 | -1): AppState => {
+export const turnDialogPage = (state: AppState, direction: 1 | -1): AppState => {
   const { dialog } = state.ui;
   return dialog?.kind === 'confirm'
     ? withDialog(state, { ...dialog, page: (dialog.page ?? 0) + direction })
     : state;
 };
 
-export const toggleInFull = (dialog: Dialog | undefined): Dialog | undefined =>
+export const toggleFullDetail = (dialog: Dialog | undefined): Dialog | undefined =>
   dialog?.kind === 'confirm' ? { ...dialog, isInFull: !dialog.isInFull, page: 0 } : dialog;
 
 const reasonOf = ({ why }: Dialog): { readonly reason?: string } =>
   why === undefined ? {} : { reason: why.text };
 
 /** Accepts the reason and goes on to ask for the yes. */
-export const giveReason = (state: AppState): Change => {
+export const submitReason = (state: AppState): StateChange => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
-  if (dialog?.why === undefined || reasonGiven(state) !== true) return state;
+  if (dialog?.why === undefined || validateReason(state) !== true) return state;
   if (dialog.kind === 'maintenance')
     return withEffect(withDialog(state), { kind: 'maintenance', request: maintenanceRequest(dialog) });
-  const why: Why = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
+  const why: ReasonInput = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
   return withUi(state, { dialog: { ...dialog, why } });
 };
 
 /** True once the confirmation has everything that it asks for, otherwise what is missing. */
-export const isAnswerable = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unreadable'>): true | string => {
+export const canConfirm = ({ dialog, unreadable }: Pick<Ui, 'dialog' | 'unreadable'>): true | string => {
   if (dialog === undefined || awaitedInput(dialog) === 'reason') return 'nothing to confirm';
   if (dialog.kind === 'confirm') {
     const { plan, typed } = dialog;
     const [refusal] = plan.refusals;
     if (refusal !== undefined) return `refused: ${refusal}`;
     if (dialog.update === 'changed') return 'The plan has changed. Read it again, and press enter.';
-    if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
+    if (plan.confirmationText !== undefined && plan.confirmationText !== typed)
+      return `type ${plan.confirmationText} to go on`;
   }
   if (unreadable !== undefined) return unreadable;
   return isArmed(dialog) || notReadyText(dialog);
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */
-export const confirm = (state: AppState): Change => {
+export const confirm = (state: AppState): StateChange => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can run unconfirmed.
-  if (dialog === undefined || dialog.kind === 'maintenance' || isAnswerable(state.ui) !== true) return state;
+  if (dialog === undefined || dialog.kind === 'maintenance' || canConfirm(state.ui) !== true) return state;
   const closedState = withUi(state, { dialog: undefined });
   if (dialog.kind === 'shell')
-    return withTerminalLent(closedState, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
+    return withTerminalHandover(closedState, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
   if (dialog.kind === 'steer') {
-    const how = dialog.how === 'resume' ? 'resume' : 'abort';
-    return withEffect(closedState, { kind: 'steer-rollout', id: dialog.id, how });
+    const how = dialog.operation === 'resume' ? 'resume' : 'abort';
+    return withEffect(closedState, { kind: 'control-rollout', id: dialog.id, how });
   }
   const { plan } = dialog;
   const runEffect = { kind: 'run-plan', plan, ...reasonOf(dialog) } as const;
-  if (isAdHoc(plan.own)) return runAdHoc(closedState, plan.own, runEffect);
+  if (isAdHoc(plan.customCommand)) return runAdHoc(closedState, plan.customCommand, runEffect);
   const preview = previewFor(state, plan);
   return withEffect(
     withUi(closedState, { marks: new Set() }),
@@ -207,9 +211,9 @@ type QuietWait = { readonly of: unknown; readonly ms: number };
 const canBeArmed = (dialog: Dialog): boolean => awaitedInput(dialog) !== 'reason' && !dialog.awaitsNodes;
 
 /** Returns the present wait for a quiet keyboard, with its duration; undefined if nothing waits. */
-export const awaitedQuiet = ({ ui: { dialog, ignored, isMoving } }: AppState): QuietWait | undefined => {
+export const pendingQuietWait = ({ ui: { dialog, ignored, isMoving } }: AppState): QuietWait | undefined => {
   if (dialog !== undefined && canBeArmed(dialog) && !isArmed(dialog)) {
-    return { of: askedOf(dialog), ms: QUIET_MS };
+    return { of: confirmationIdentity(dialog), ms: QUIET_MS };
   }
   if (ignored) return { of: ignored, ms: ignored === 'answers' ? REPEATED_NO_MS : QUIET_MS };
   return isMoving ? { of: 'cursor', ms: CURSOR_REST_MS } : undefined;
@@ -222,6 +226,6 @@ export const afterQuiet = (state: AppState): AppState => {
   return withUi(state, {
     ignored: undefined,
     isMoving: false,
-    ...(shouldArm ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),
+    ...(shouldArm ? { dialog: { ...dialog, armedFor: confirmationIdentity(dialog) } } : {}),
   });
 };

@@ -1,6 +1,6 @@
 /** Defines the effects: the I/O that the store asks the rest of the program to do. */
 
-import type { LogRequest } from '../logs/model.ts';
+import type { LogRequest } from '../logs/log-types.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { RemotePageRequest } from '../model/remote-page.ts';
@@ -10,7 +10,7 @@ import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
  * A moment to show. `beginning`: the start of the current incident, or else of the previous one. `beforeMs`: the last
  * moment before this time, in ms since the epoch. `ofDayMs`: a time of day, in ms since midnight.
  */
-export type Destination =
+export type TravelDestination =
   | 'change-before'
   | 'change-after'
   | 'beginning'
@@ -20,7 +20,7 @@ export type Destination =
 
 export type Effect =
   /** Shows another moment of the recording, or now; a moment is answered with `moment`. */
-  | { readonly kind: 'travel'; readonly to: Destination }
+  | { readonly kind: 'travel'; readonly to: TravelDestination }
   /** Reads what happened before the console was opened from the nodes' journals; answered with `loaded`. */
   | { readonly kind: 'read-journals' }
   /** Watches this node directly from now on; answered with `configured`. */
@@ -54,7 +54,7 @@ export type Effect =
     }
   /** Writes the start or the end of maintenance to the audit, from which it is read back as a fact. */
   | { readonly kind: 'maintenance'; readonly request: MaintenanceRequest }
-  | { readonly kind: 'steer-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
+  | { readonly kind: 'control-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
   /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
   | { readonly kind: 'open-logs'; readonly request: LogRequest }
   | { readonly kind: 'close-logs' }

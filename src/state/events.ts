@@ -1,20 +1,20 @@
 /** Defines the events that change the state. */
 
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
-import type { Act } from '../history/incident/acts.ts';
-import type { LogBatches } from '../logs/model.ts';
+import type { OperatorAction } from '../history/incident/operator-actions.ts';
+import type { LogBatches } from '../logs/log-types.ts';
 import type { Action } from '../model/action.ts';
-import type { ClusterEvent, JudgeOptions, OwnLoad } from '../model/cluster.ts';
+import type { ClusterEvent, ConsoleLoad, EvaluationOptions } from '../model/cluster.ts';
 import type { Inventory } from '../model/inventory.ts';
 import type { Observation } from '../model/observation.ts';
 import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { Command } from './keys/bindings.ts';
-import type { AppState, Ignored, Mode, Notice, NoticeTone, ResourceId, Ui } from './state.ts';
+import type { AppState, IgnoredKeys, Mode, Notice, NoticeTone, ResourceId, Ui } from './state.ts';
 
 /** The command or the navigation that a palette entry stands for. */
-export type Choice =
+export type PaletteChoice =
   /** Runs the command as its key would; with `on`, as if that row were selected. */
   | { readonly kind: 'command'; readonly command: Command; readonly on?: ResourceId }
   /** Moves the cursor to this row. */
@@ -30,9 +30,9 @@ type RecordedMoment = Pick<
 
 type LoadedField =
   | 'journals'
-  | 'earlier'
-  | 'earlierActs'
-  | 'manualActs'
+  | 'earlierIncident'
+  | 'earlierActions'
+  | 'manualActions'
   | 'interrupted'
   | 'unitLists'
   | 'unitLog'
@@ -41,10 +41,10 @@ type LoadedField =
   | 'versions'
   | 'trends'
   | 'config'
-  | 'now';
+  | 'liveStatus';
 
 /** The time, and this process's own load by then: both decide how old data may be before it counts as stale. */
-type TimeAndLoad = { readonly nowMs: number; readonly load?: OwnLoad };
+type TimeAndLoad = { readonly nowMs: number; readonly load?: ConsoleLoad };
 
 export type AppEvent =
   /** One batch of facts. A poll round is one event, so that the screen is drawn once for it. */
@@ -54,11 +54,15 @@ export type AppEvent =
   /** A moment of a recording replaces everything that is known. `isHeld`: it stays until the operator continues. */
   | { readonly kind: 'moment'; readonly moment: RecordedMoment; readonly isHeld: boolean }
   /** The events soon after the shown moment of the past, newest first, and the operators' actions, oldest first. */
-  | { readonly kind: 'later'; readonly events: readonly ClusterEvent[]; readonly acts: readonly Act[] }
+  | {
+      readonly kind: 'later';
+      readonly events: readonly ClusterEvent[];
+      readonly operatorActions: readonly OperatorAction[];
+    }
   /** Replaces parts of the state that are loaded elsewhere, and that need no new evaluation. */
   | { readonly kind: 'loaded'; readonly data: Partial<Pick<AppState, LoadedField>> }
   /** Carries the view, cursor and filter in `ui` over when the screen switches between the past and the present. */
-  | { readonly kind: 'look-as'; readonly ui: Ui }
+  | { readonly kind: 'copy-view-settings'; readonly ui: Ui }
   | { readonly kind: 'fleet'; readonly report: FleetReport }
   | { readonly kind: 'action'; readonly action: Action }
   | { readonly kind: 'rollout'; readonly rollout: Rollout }
@@ -82,25 +86,25 @@ export type AppEvent =
       readonly kind: 'configured';
       readonly topology: Topology;
       readonly inventory: Inventory;
-      readonly options: JudgeOptions;
+      readonly options: EvaluationOptions;
       readonly mode: Mode;
     }
   | { readonly kind: 'notice'; readonly text: string; readonly tone: NoticeTone }
   /** Removes this notice. A paused recording needs this, because it has no `tick` that would expire the notice. */
-  | { readonly kind: 'notice-over'; readonly notice: Notice }
+  | { readonly kind: 'notice-expired'; readonly notice: Notice }
   /**
    * The effect `shell`, `log-in`, `page` or `suspend` has ended, and the screen has the terminal again. `isSudden`: the user may
    * still be typing into the program that ended.
    */
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
-  /** The keyboard has been quiet for as long as the state requires (`awaitedQuiet`), counted from the last draw. */
+  /** The keyboard has been quiet for as long as the state requires (`pendingQuietWait`), counted from the last draw. */
   | { readonly kind: 'quiet' }
   /** The nodes are being polled to verify the plan of the open confirmation, or that poll has ended. */
-  | { readonly kind: 'plan-asked'; readonly awaitsNodes: boolean }
+  | { readonly kind: 'plan-verifying'; readonly awaitsNodes: boolean }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }
   /** The confirmation was answered with no, or by a key that is no answer; in that case `notice` says so. */
-  | { readonly kind: 'declined'; readonly ignored: Ignored | undefined; readonly notice?: string }
+  | { readonly kind: 'declined'; readonly ignored: IgnoredKeys | undefined; readonly notice?: string }
   | { readonly kind: 'resized'; readonly bodyRows: number }
   /** Sets `Ui.pageLines`. */
   | { readonly kind: 'measured'; readonly lines: number }
@@ -109,7 +113,7 @@ export type AppEvent =
   | { readonly kind: 'command'; readonly command: Command }
   /** Moves the palette's cursor to this entry. */
   | { readonly kind: 'palette-at'; readonly id: string }
-  | { readonly kind: 'chosen'; readonly choice: Choice }
+  | { readonly kind: 'chosen'; readonly choice: PaletteChoice }
   /** A key was pressed that is off now; `reason` says why. */
   | { readonly kind: 'refused'; readonly reason: string }
   /** Typed text for the open input or dialog, without control characters. */

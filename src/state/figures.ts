@@ -8,16 +8,16 @@ import type { NodeUnits } from '../model/observation.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import type { PathTraffic } from '../model/traffic.ts';
-import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
-import { oncePer, shownCluster } from './derived.ts';
-import { type AppState, type Figure, type Figures, shown } from './state.ts';
+import { elapsedOnNode, isRunning, isUp, snapshotIfFresh } from '../model/unit-state.ts';
+import { displayedCluster, oncePer } from './derived.ts';
+import { type AppState, displayedData, type Figure, type Figures } from './state.ts';
 
 /** The sortable columns, in the order in which the sort key cycles through them. */
 export const UNIT_FIGURES = ['memory', 'cpu', 'uptime', 'restarts'] as const;
 export const HOST_FIGURES = ['memory', 'cpu', 'disk'] as const;
 
 /** Aggregates figures. Most are summed; uptime is the minimum, durations the maximum, and errors the overall share. */
-export const together = (parts: readonly Figures[]): Figures => {
+export const aggregateFigures = (parts: readonly Figures[]): Figures => {
   const aggregate = (name: keyof Figures, combine = (one: number, other: number) => one + other) => {
     const values = parts.map((figures) => figures[name]).filter((value) => value !== undefined);
     return values.length === 0 ? undefined : values.reduce((one, other) => combine(one, other));
@@ -44,11 +44,11 @@ const usageOf = ({ usage }: NodeUnits, unit: UnitName): Figures => {
 };
 
 /** The figures of every instance: the resource usage of its units, its traffic, and the latency of its checks. */
-export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<InstanceId, Figures> => {
-  const { cluster, facts, nowMs } = shown(state);
+export const instanceFiguresOf = oncePer(displayedCluster, (state): ReadonlyMap<InstanceId, Figures> => {
+  const { cluster, facts, nowMs } = displayedData(state);
   const services = new Map(state.topology.services.map((service) => [service.name, service]));
   const resourceFiguresOf = ({ node, service: name }: InstanceState): Figures => {
-    const snapshot = freshPoll(facts.units.get(node), nowMs);
+    const snapshot = snapshotIfFresh(facts.units.get(node), nowMs);
     const service = services.get(name);
     if (snapshot === undefined || service === undefined || !cluster.nodes.get(node)?.reachable) return {};
     const unitFigures = unitsOf(service, snapshot).map((unit) => ({
@@ -56,7 +56,7 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
       uptime: isRunning(unit) ? elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) : undefined,
       restarts: unit.restarts,
     }));
-    return (unitFigures.length === 1 && unitFigures[0]) || together(unitFigures);
+    return (unitFigures.length === 1 && unitFigures[0]) || aggregateFigures(unitFigures);
   };
   const traffic = new Map(instanceTraffic(cluster).map((one) => [one.instance.id, one]));
   const allFiguresOf = (instance: InstanceState) => ({
@@ -73,13 +73,13 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
 export const HOST_FRESH_MS = 60_000;
 
 export const hostFigures = (state: AppState, node: NodeName): Figures => {
-  const { facts, nowMs } = shown(state);
+  const { facts, nowMs } = displayedData(state);
   const host = facts.hosts.get(node);
   return host && nowMs - host.now.atMs <= HOST_FRESH_MS ? { ...sampleOf(host.now), cpu: host.cpu } : {};
 };
 
 /** Sorts by a figure in descending order, but by uptime in ascending order. Items without the figure come last. */
-export const sortedBy = <Item>(
+export const sortByFigure = <Item>(
   items: readonly Item[],
   figure: Figure,
   figuresOf: (item: Item) => Figures | undefined,

@@ -2,6 +2,7 @@
 
 import type { Cluster } from '../model/cluster.ts';
 import { isSameSubject } from '../model/finding.ts';
+import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import {
   activeMaintenance,
   DEFAULT_MAINTENANCE_MS,
@@ -9,9 +10,8 @@ import {
   maintenanceFor,
   maintenanceNames,
   maintenanceScope,
-} from '../model/maintenance.ts';
-import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
-import { refOf } from '../model/resource-ref.ts';
+} from '../model/maintenance-windows.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import { parseDuration } from '../model/text/clock-time.ts';
 import { selectedSubject } from './rows.ts';
 import type { AppState, MaintenanceDialog } from './state.ts';
@@ -23,7 +23,7 @@ import { targetsBelow } from './subjects.ts';
  */
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | string => {
   const { cluster } = state;
-  const rowTargets = targetsBelow(state, refOf(selectedSubject(state)));
+  const rowTargets = targetsBelow(state, parseResourceRef(selectedSubject(state)));
   if (rowTargets.length === 0) return 'choose a service or a node first';
   const faultyTargets = [...cluster.causes, ...cluster.warnings]
     .flatMap(({ subjects }) =>
@@ -54,7 +54,7 @@ export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): Ma
 };
 
 /** Returns a notice about maintenance that was active in `previous` and has expired by `current`; otherwise undefined. */
-export const runOutNotice = (previous: Cluster, current: Cluster): string | undefined => {
+export const maintenanceExpiryNotice = (previous: Cluster, current: Cluster): string | undefined => {
   const expired = activeMaintenance(previous).filter(({ untilMs }) => untilMs <= current.atMs);
   return expired.length === 0
     ? undefined

@@ -3,25 +3,25 @@
  * has put the cursor. Without an anchor, the view chooses the row.
  */
 
-import { sentenceList } from '../model/text/durations.ts';
+import { sentenceList } from '../model/text/phrases.ts';
 import { mainServices } from '../model/topology/graph.ts';
-import { holderRow } from './boot.ts';
+import { slowestNodeRowId } from './boot.ts';
 import { HOST_FIGURES, hostFigures, instanceFiguresOf, UNIT_FIGURES } from './figures.ts';
 import { scrollLogs } from './logs/reduce.ts';
-import { type Outcome, withTop, withUi } from './outcome.ts';
+import { type Outcome, withTopView, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, selectedUnit, treeRowsOf } from './rows.ts';
-import { follow, locate, parentOf } from './selection.ts';
+import { cursorIndex, parentOf, scrollToShow } from './selection.ts';
 import { type AppState, type Figure, isPage, topFrame, type Ui, type ViewState } from './state.ts';
-import { withFold } from './unfolded.ts';
+import { withFold } from './tree-folding.ts';
 
 export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRows - 2);
 
-export const move = (state: AppState, delta: number): AppState => {
+export const moveCursor = (state: AppState, delta: number): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, delta);
   if (isPage(frame.view)) {
     const scroll = Math.min(Math.max(frame.scroll + delta, 0), state.ui.pageLines);
-    return withUi(withTop(state, { scroll }), { isMoving: true });
+    return withUi(withTopView(state, { scroll }), { isMoving: true });
   }
   const ids = rowIds(state, frame);
   const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + delta, 0), ids.length - 1);
@@ -31,14 +31,14 @@ export const move = (state: AppState, delta: number): AppState => {
 };
 
 /** Moves to the first row. Except in the tree and the boot view, the cursor stays on top when rows are added. */
-export const toFirst = (state: AppState): AppState => {
+export const moveToFirstRow = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, -Infinity);
   const ids = rowIds(state, frame);
-  const scrolledToTop = withTop(state, { anchor: undefined, scroll: 0 });
+  const scrolledToTop = withTopView(state, { anchor: undefined, scroll: 0 });
   // Without an anchor, the cursor would follow the cause in the tree, and the slowest node in the boot view.
   return frame.view === 'tree' || frame.view === 'first-boot'
-    ? selectIndex(scrolledToTop, ids, locate(ids, undefined))
+    ? selectIndex(scrolledToTop, ids, cursorIndex(ids, undefined))
     : scrolledToTop;
 };
 
@@ -47,8 +47,8 @@ const selectIndex = (state: AppState, ids: readonly string[], index: number): Ap
   const id = ids[index];
   if (id === undefined) return state;
   const frame = topFrame(state.ui);
-  const scroll = follow(frame.scroll, index, state.ui.bodyRows, ids.length);
-  return withTop(state, { anchor: { id, index }, scroll });
+  const scroll = scrollToShow(frame.scroll, index, state.ui.bodyRows, ids.length);
+  return withTopView(state, { anchor: { id, index }, scroll });
 };
 
 /** Puts the cursor on the row with this id; without such a row it stays where it is. */
@@ -60,7 +60,7 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
 /** True if the current view moves a cursor without an anchor by itself, to the row that needs attention. */
 const hasAutomaticCursor = (state: AppState): boolean => {
   const { view } = topFrame(state.ui);
-  if (view === 'first-boot') return holderRow(state) !== undefined;
+  if (view === 'first-boot') return slowestNodeRowId(state) !== undefined;
   return view === 'units' || (view === 'tree' && state.cluster.causes.length > 0);
 };
 
@@ -78,7 +78,7 @@ const wasRowUsed = (before: Ui, after: Ui): boolean => {
  * Stops the cursor from following the cause, or the slowest node of a boot, once the operator has used its row.
  * Otherwise the cursor would leave that row when it recovers, and the next key would act on another service or node.
  */
-export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
+export const pinCursorIfUsed = (before: AppState, { state, effects }: Outcome): AppState => {
   const { view } = topFrame(before.ui);
   if (!hasAutomaticCursor(before)) return state;
   const { stack } = state.ui;
@@ -96,12 +96,13 @@ const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
   withUi(selectId(state, id), { unfolded: withFold(state.ui.unfolded, id, isOpen) });
 
 /** Folds or unfolds the selected row. If a tree row is in that state already, moves to its parent or first child. */
-export const fold = (state: AppState, isOpen: boolean): AppState => {
+export const foldSelectedRow = (state: AppState, isOpen: boolean): AppState => {
   const unit = selectedUnit(state);
   if (unit !== undefined) return withFolded(state, unit.parent ?? unit.id, isOpen);
   const rows = treeRowsOf(state);
   const index = rows.findIndex((row) => row.id === selectedRow(state));
-  const [row, nextRow] = [rows[index], rows[index + 1]];
+  const row = rows[index];
+  const nextRow = rows[index + 1];
   if (row === undefined) return state;
   if (row.foldable && row.folded === isOpen) return withFolded(state, row.id, isOpen);
   if (isOpen) return nextRow !== undefined && nextRow.depth > row.depth ? selectId(state, nextRow.id) : state;
@@ -126,7 +127,7 @@ export const moveColumn = (state: AppState, delta: number): AppState => {
   const frame = topFrame(state.ui);
   const columns = [undefined, ...mainServices(state.topology).map((service) => service.name)];
   const columnIndex = Math.min(Math.max(columns.indexOf(frame.column) + delta, 0), columns.length - 1);
-  return withTop(state, { column: columns[columnIndex] });
+  return withTopView(state, { column: columns[columnIndex] });
 };
 
 /**
@@ -144,7 +145,7 @@ export const sortByNext = (state: AppState): Outcome => {
   const sort = remainingColumns.find((name) => rowFigures.some((figures) => figures[name] !== undefined));
   const skippedColumns =
     sort === undefined ? remainingColumns : remainingColumns.slice(0, remainingColumns.indexOf(sort));
-  const sortedState = withTop(state, { sort, anchor: undefined, column: undefined, scroll: 0 });
+  const sortedState = withTopView(state, { sort, anchor: undefined, column: undefined, scroll: 0 });
   return {
     // The cursor stays with its row when the order changes, so that a key never acts on another one.
     state:

@@ -1,17 +1,17 @@
 /** Moves to the next unhealthy row: in the tree, among the nodes, or in a boot, even inside folded nodes. */
 
-import type { BootEntry, BootState } from '../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState } from '../diagnose/first-boot/boot-types.ts';
 import { worst } from '../diagnose/health/rollup.ts';
 import type { Verdict } from '../model/cluster.ts';
 import { bootLines, bootOf } from './boot.ts';
-import { move, selectId } from './move.ts';
+import { moveCursor, selectId } from './move.ts';
 import { withUi } from './outcome.ts';
+import { headerState } from './progress-banner.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
-import { type AppState, shown, topFrame, type ViewId } from './state.ts';
-import { toldState } from './story.ts';
+import { type AppState, displayedData, topFrame, type ViewId } from './state.ts';
 import { nodeRowId } from './subjects.ts';
-import { nextPlace, nextProblem, type Position } from './tree/rows.ts';
-import { unitRowsOf, unitVerdict } from './units.ts';
+import { type JumpTarget, nextJumpTarget, nextProblem } from './tree/rows.ts';
+import { unitRowsOf, unitVerdict } from './unit-rows.ts';
 
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   failed: 'down',
@@ -23,7 +23,7 @@ const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   done: undefined,
 };
 
-const positionOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): Position => {
+const positionOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): JumpTarget => {
   const verdicts = entries.flatMap(({ state }) => VERDICTS[state] ?? []);
   return {
     id,
@@ -44,7 +44,7 @@ const selectBootProblem = (state: AppState, currentId: string | undefined): AppS
     ];
     return nodePositions.map((position) => ({ ...position, node: boot.node }));
   });
-  const id = nextPlace(positions, currentId);
+  const id = nextJumpTarget(positions, currentId);
   const node = positions.find((position) => position.id === id)?.node;
   if (id === undefined || node === undefined) return undefined;
   return selectId(withUi(state, { bootNode: node }), id);
@@ -56,20 +56,20 @@ const selectIfFound = (state: AppState, id: string | undefined): AppState | unde
 const selectBrokenNode = (state: AppState, currentId: string | undefined): AppState | undefined => {
   const positions = nodeRowsOf(state).map((row) => {
     const members = row.kind === 'group' ? row.nodes : [row.node];
-    const isCause = shown(state).cluster.causes.some(({ nodes }) =>
+    const isCause = displayedData(state).cluster.causes.some(({ nodes }) =>
       members.some(({ name }) => nodes.includes(name)),
     );
     return { id: row.id, verdict: members[0]?.verdict, isCause };
   });
-  return selectIfFound(state, nextPlace(positions, currentId));
+  return selectIfFound(state, nextJumpTarget(positions, currentId));
 };
 
 const selectTreeProblem: typeof selectIfFound = (state, currentId) =>
-  selectIfFound(state, nextProblem(treeRowsOf(state), currentId, shown(toldState(state)).cluster));
+  selectIfFound(state, nextProblem(treeRowsOf(state), currentId, displayedData(headerState(state)).cluster));
 
 const selectBrokenUnit: typeof selectIfFound = (state, currentId) => {
   const positions = unitRowsOf(state).map(({ id, listed }) => ({ id, verdict: unitVerdict(listed) }));
-  return selectIfFound(state, nextPlace(positions, currentId));
+  return selectIfFound(state, nextJumpTarget(positions, currentId));
 };
 
 const FINDERS: Partial<Record<ViewId, typeof selectIfFound>> = {
@@ -79,9 +79,9 @@ const FINDERS: Partial<Record<ViewId, typeof selectIfFound>> = {
 };
 
 /** Returns the state with the cursor on the next problem; undefined if the view shows none. */
-export const atNextProblem = (state: AppState): AppState | undefined => {
+export const selectNextProblem = (state: AppState): AppState | undefined => {
   const { view } = topFrame(state.ui);
   // The home view of a fleet lists only problems.
-  if (state.fleet !== undefined && view === 'tree') return move(state, 1);
+  if (state.fleet !== undefined && view === 'tree') return moveCursor(state, 1);
   return (FINDERS[view] ?? selectTreeProblem)(state, selectedRow(state));
 };

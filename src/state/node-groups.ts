@@ -3,8 +3,8 @@ import { isWorse } from '../diagnose/health/rollup.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import type { Cluster, NodeState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { plural } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
+import { plural } from '../model/text/phrases.ts';
 import type { ResourceId } from './state.ts';
 
 export type NodeGroup = {
@@ -14,10 +14,10 @@ export type NodeGroup = {
   readonly name: string;
   readonly verdict: Verdict;
   /** The problem that the nodes have in common: "flashdns: timeout". */
-  readonly words: string;
+  readonly message: string;
   readonly nodes: readonly NodeState[];
   /** True for the group of healthy nodes. */
-  readonly isRest: boolean;
+  readonly isHealthy: boolean;
 };
 
 /** Returns a function that describes a node's problems ('' if none), without numbers that vary between polls. */
@@ -26,14 +26,14 @@ const createProblemDescriber = ({ instances }: Cluster): ((node: NodeState) => s
     [...instances.values()].filter(({ verdict }) => verdict !== 'ok'),
     ({ node }): NodeName => node,
   );
-  return ({ name, reachable, link, steps, hostFaults, failedUnits = [] }) =>
+  return ({ name, reachable, connection, steps, hostFaults, failedUnits = [] }) =>
     reachable
       ? [
           ...(unhealthyByNode.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
           ...steps.map((step) => `${step.name} not done`),
           ...hostFaults.map(({ kind }) => `host: ${kind}`),
           ...failedUnits.map((unit) => `${unit} failed`),
-          ...(link.state === 'failed' ? ['ssh fails'] : []),
+          ...(connection.state === 'failed' ? ['ssh fails'] : []),
         ].join(', ')
       : 'unreachable';
 };
@@ -47,23 +47,23 @@ export const groupNodes = (nodes: readonly NodeState[], cluster: Cluster): reado
     if (first === undefined) return [];
     const { verdict } = first;
     const problems = describeProblems(first);
-    const isRest = verdict === 'ok' && problems === '';
+    const isHealthy = verdict === 'ok' && problems === '';
     const reason = reasonText(first.reason);
     const hasCommonReason = verdict !== 'ok' && members.every((node) => reasonText(node.reason) === reason);
     const problemText = hasCommonReason ? reason : problems;
     const ranges = nodeRanges(members.map(({ name }) => name));
     return {
       id,
-      name: isRest ? plural(members.length, nodesByProblem.size === 1 ? 'node' : 'other') : ranges,
+      name: isHealthy ? plural(members.length, nodesByProblem.size === 1 ? 'node' : 'other') : ranges,
       verdict,
-      words: isRest ? ranges : problemText,
+      message: isHealthy ? ranges : problemText,
       nodes: members,
-      isRest,
+      isHealthy,
     };
   });
   return groups.toSorted(
     (one, other) =>
-      Number(one.isRest) - Number(other.isRest) ||
+      Number(one.isHealthy) - Number(other.isHealthy) ||
       Number(isWorse(other.verdict, one.verdict)) - Number(isWorse(one.verdict, other.verdict)),
   );
 };

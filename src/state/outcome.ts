@@ -11,16 +11,16 @@ export type Outcome = {
 };
 
 /** The result of a command. A plain state stands for an outcome without effects. */
-export type Change = AppState | Outcome;
+export type StateChange = AppState | Outcome;
 
-export const outcomeOf = (change: Change): Outcome =>
+export const outcomeOf = (change: StateChange): Outcome =>
   'effects' in change ? change : { state: change, effects: [] };
 
 export const withEffect = (state: AppState, effect: Effect): Outcome => ({ state, effects: [effect] });
 
 /** Requests an effect that gives the terminal to another program. Keys are ignored until the terminal is back. */
-export const withTerminalLent = (state: AppState, effect: Effect): Outcome =>
-  withEffect(withUi(state, { away: true }), effect);
+export const withTerminalHandover = (state: AppState, effect: Effect): Outcome =>
+  withEffect(withUi(state, { isTerminalHandedOver: true }), effect);
 
 /** Requests a plan, whose arrival opens the confirmation. */
 export const withPlanRequest = (state: AppState, request: PlanRequest): Outcome =>
@@ -31,7 +31,7 @@ export const withUi = (state: AppState, change: Partial<Ui>): AppState => ({
   ui: { ...state.ui, ...change },
 });
 
-export const push = (state: AppState, frame: ViewState): AppState =>
+export const pushView = (state: AppState, frame: ViewState): AppState =>
   withUi(state, { stack: [...state.ui.stack, frame], pageLines: 0 });
 
 /** The stack without its top view. The home view stays. */
@@ -44,5 +44,5 @@ export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] =>
   ui.stack.length === 1 ? [frame] : [...withoutTop(ui), frame];
 
 /** Changes the view on the screen, such as its cursor or scroll position. */
-export const withTop = (state: AppState, change: Partial<ViewState>): AppState =>
+export const withTopView = (state: AppState, change: Partial<ViewState>): AppState =>
   withUi(state, { stack: replaceTop(state.ui, { ...topFrame(state.ui), ...change }) });

@@ -1,18 +1,18 @@
 /** Runs the entry chosen in the palette: goes to its row, or sends the same command that a key sends. */
 
-import { refOf } from '../model/resource-ref.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import type { ServiceName } from '../model/topology.ts';
-import type { Choice } from './events.ts';
+import type { PaletteChoice } from './events.ts';
 import type { Command } from './keys/bindings.ts';
 import { runCommand } from './keys/run-command.ts';
 import { selectId } from './move.ts';
-import { type Change, type Outcome, outcomeOf, push, withTop, withUi } from './outcome.ts';
+import { type Outcome, outcomeOf, pushView, type StateChange, withTopView, withUi } from './outcome.ts';
 import { rowIds } from './rows.ts';
 import { parentOf } from './selection.ts';
-import { back, show, unsorted } from './stack.ts';
 import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
-import { withFold } from './unfolded.ts';
+import { withFold } from './tree-folding.ts';
+import { resetSort, showView, stepBack } from './view-stack.ts';
 
 /** Puts the cursor on the row; undefined if the view has no such row. */
 const selectIfListed = (state: AppState, id: ResourceId): AppState | undefined =>
@@ -20,10 +20,10 @@ const selectIfListed = (state: AppState, id: ResourceId): AppState | undefined =
 
 /** Opens the view at the row, and clears the filters and the order if they hide it. */
 const showAtRow = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
-  const openedState = show(state, view);
+  const openedState = showView(state, view);
   return (
     selectIfListed(openedState, id) ??
-    selectIfListed(withUi(unsorted(openedState), { filter: { text: '', editing: false } }), id)
+    selectIfListed(withUi(resetSort(openedState), { filter: { text: '', editing: false } }), id)
   );
 };
 
@@ -39,11 +39,11 @@ const unfoldAncestors = (state: AppState, id: ResourceId, service: ServiceName):
 };
 
 const showRowOf = (state: AppState, id: ResourceId): AppState | undefined => {
-  const ref = refOf(id);
+  const ref = parseResourceRef(id);
   switch (ref?.kind) {
     case 'node': {
       // The anchor brings the node out of a folded group. It selects the node itself, not one of its services.
-      const anchored = withTop(show(state, 'nodes'), { anchor: { id, index: 0 }, column: undefined });
+      const anchored = withTopView(showView(state, 'nodes'), { anchor: { id, index: 0 }, column: undefined });
       return showAtRow(anchored, 'nodes', id);
     }
     case 'step':
@@ -61,12 +61,13 @@ export const goTo = (state: AppState, id: ResourceId): AppState =>
   showRowOf(state, id) ?? withDetailOf(state, id);
 
 /** The state with the detail page of `id` on top: commands then apply to `id`. */
-export const withDetailOf = (state: AppState, id: ResourceId): AppState => push(state, frameOf('detail', id));
+export const withDetailOf = (state: AppState, id: ResourceId): AppState =>
+  pushView(state, frameOf('detail', id));
 
 /** Runs the command as if `id` were selected. The detail page that this takes is removed from the stack afterwards. */
 const runCommandOn = (state: AppState, command: Command, id: ResourceId): Outcome => {
   // Only one log is read at a time: a second one replaces the first.
-  const baseState = topFrame(state.ui).view === 'logs' ? back(state) : state;
+  const baseState = topFrame(state.ui).view === 'logs' ? stepBack(state) : state;
   const outcome = outcomeOf(runCommand(withDetailOf(baseState, id), command));
   const [home, ...upperViews] = outcome.state.ui.stack;
   // The temporary detail page is at this index of the stack.
@@ -79,7 +80,7 @@ const runCommandOn = (state: AppState, command: Command, id: ResourceId): Outcom
   };
 };
 
-export const runChoice = (state: AppState, choice: Choice): Change => {
+export const runChoice = (state: AppState, choice: PaletteChoice): StateChange => {
   const closedState = withUi(state, { palette: undefined });
   switch (choice.kind) {
     case 'travel':

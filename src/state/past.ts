@@ -1,16 +1,16 @@
 /** Builds the separate state in which a live console shows the past, while the live state keeps updating. Pure. */
 
 import type { ClusterEvent } from '../model/cluster.ts';
-import { pick } from '../model/pick.ts';
-import { ownRunningRollouts } from './actions.ts';
+import { pick } from '../model/collections.ts';
+import { localRunningRollouts } from './actions.ts';
 import { withUi } from './outcome.ts';
 import { eventRowId } from './rows.ts';
-import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
+import { type AppState, displayedData, frameOf, type LiveStatus, type Ui, type ViewState } from './state.ts';
 
 /** Returns the present status, which the screen reports while the past is shown. */
-export const presentOf = (state: AppState): Present => {
+export const liveStatusOf = (state: AppState): LiveStatus => {
   const { verdict, headline } = state.cluster;
-  return { verdict, sentence: headline.sentence, running: ownRunningRollouts(state) };
+  return { verdict, sentence: headline.sentence, running: localRunningRollouts(state) };
 };
 
 /** Puts the cursor of the events view on this event, wherever the view is. */
@@ -26,8 +26,11 @@ const withEventsCursorAt = ({ stack, remembered }: Ui, event: ClusterEvent | und
 };
 
 /** Adds the events after the shown moment, and puts the cursor of the events view on the last event before them. */
-export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppState =>
-  withUi({ ...state, later }, withEventsCursorAt(state.ui, shown(state).events[0], later.length));
+export const withLaterEvents = (state: AppState, laterEvents: readonly ClusterEvent[]): AppState =>
+  withUi(
+    { ...state, laterEvents },
+    withEventsCursorAt(state.ui, displayedData(state).events[0], laterEvents.length),
+  );
 
 /** Returns the view settings that carry over between the present and the past. */
 const viewSettingsOf = (ui: Ui): Partial<Ui> => ({
@@ -37,23 +40,23 @@ const viewSettingsOf = (ui: Ui): Partial<Ui> => ({
 });
 
 /** Creates the read-only state for the past. It is a copy of the present until the first `moment` event. */
-export const pastOf = (state: AppState): AppState => ({
+export const createPastState = (state: AppState): AppState => ({
   ...state,
-  ...shown(state),
+  ...displayedData(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
   rollouts: [],
   unitLog: undefined,
   activities: undefined,
   unitLists: new Map(),
   config: undefined,
-  held: undefined,
-  earlier: undefined,
+  pausedData: undefined,
+  earlierIncident: undefined,
   interrupted: undefined,
-  now: presentOf(state),
+  liveStatus: liveStatusOf(state),
   ui: { ...state.ui, marks: new Set(), notice: undefined },
 });
 
 /** Applies the views, cursors and filters of `ui` to the state. */
-export const lookAs = (state: AppState, ui: Ui): AppState =>
+export const withViewSettings = (state: AppState, ui: Ui): AppState =>
   // The past and the present have different events, so the cursor of the events view is reset.
   withUi(state, { ...viewSettingsOf(ui), ...withEventsCursorAt(ui, undefined, 0) });

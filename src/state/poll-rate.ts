@@ -6,7 +6,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Finding } from '../model/finding.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { assessmentOf, membersOf } from '../model/lookup.ts';
-import { SMALL_CLUSTER } from '../model/topology/check-schedule.ts';
+import { SMALL_CLUSTER_NODES } from '../model/topology/check-schedule.ts';
 import { openRollouts } from './actions.ts';
 import { nodesIn } from './pane/scope.ts';
 import type { AppState } from './state.ts';
@@ -33,7 +33,7 @@ const affectedNodes = (cluster: Cluster): readonly NodeName[] => [
 /** The other members of the affected quorums, and a sample of the nodes that may hold the cause. */
 const relatedNodes = (cluster: Cluster): readonly NodeName[] => {
   const nodeNames = [...cluster.nodes.keys()];
-  if (nodeNames.length <= SMALL_CLUSTER) return nodeNames;
+  if (nodeNames.length <= SMALL_CLUSTER_NODES) return nodeNames;
   const affectedQuorums = [...cluster.services.values()].filter(
     ({ quorum, verdict }) => quorum && verdict !== 'ok',
   );
@@ -55,7 +55,7 @@ const nodesOfFaults = (state: AppState): readonly NodeName[] => {
  * Returns the nodes that must be polled at the full rate: those of the open page, of a fault and of a new warning. During
  * an action they are all nodes, because the guard relies on the state of each. A node may be listed more than once.
  */
-export const nodesToWake = (state: AppState, before: AppState): readonly NodeName[] => {
+export const nodesAtFullRate = (state: AppState, before: AppState): readonly NodeName[] => {
   if (state.ui.dialog !== undefined || openRollouts(state).length > 0)
     return state.inventory.nodes.map(({ name }) => name);
   if (state.cluster === before.cluster) return nodesOfOpenPage(state);

@@ -1,31 +1,31 @@
 /** Applies events to the state. The commands of keys are in keys/tables. */
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
+import { evaluateCluster } from '../diagnose/evaluate.ts';
 import { withFleet } from '../diagnose/fleet/headline.ts';
-import { judge } from '../diagnose/judge.ts';
-import { carriedFacts, observe } from '../facts/fold-facts.ts';
-import { lagOf, pausedMsOf } from '../facts/own-lag.ts';
+import { lagOf, pausedMsOf } from '../facts/console-lag.ts';
+import { applyObservations, carryOverFacts } from '../facts/fold-facts.ts';
 import { diffEvents, isRepetition } from '../history/events.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { singlePlanOf, withAction, withRollout } from '../model/actions/rollouts.ts';
-import { pick } from '../model/pick.ts';
-import { share } from '../model/share.ts';
+import { pick } from '../model/collections.ts';
+import { reuseIfEqual } from '../model/structural-sharing.ts';
 import { expectedTargets, serviceByName } from '../model/topology/graph.ts';
-import { followBoot, keepView } from './auto-boot.ts';
-import { afterQuiet, replanned, whyOf } from './dialog.ts';
+import { autoSwitchBootView, cancelBootAutoClose } from './auto-boot.ts';
+import { afterQuiet, dialogWithNewPlan, initialReasonField } from './dialog.ts';
 import type { AppEvent, EventOf } from './events.ts';
 import { runCommand } from './keys/run-command.ts';
-import { closeLogs, reopenLogs, takeBatches } from './logs/reduce.ts';
-import { runOutNotice } from './maintenance.ts';
-import { pinned } from './move.ts';
-import { type Change, type Outcome, outcomeOf, withTop, withUi } from './outcome.ts';
+import { addLogBatches, closeLogs, reopenLogs } from './logs/reduce.ts';
+import { maintenanceExpiryNotice } from './maintenance.ts';
+import { pinCursorIfUsed } from './move.ts';
+import { type Outcome, outcomeOf, type StateChange, withTopView, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
-import { lookAs, withLater } from './past.ts';
+import { withLaterEvents, withViewSettings } from './past.ts';
+import { withHeaderHistory } from './progress-banner.ts';
 import { resolveTarget } from './resolve-target.ts';
 import { rowIds } from './rows.ts';
-import { follow, locate } from './selection.ts';
+import { cursorIndex, scrollToShow } from './selection.ts';
 import { type AppState, type Dialog, type NoticeTone, topFrame } from './state.ts';
-import { withStory } from './story.ts';
 import { typeText } from './text-input.ts';
 import { withTrends } from './trends.ts';
 
@@ -34,13 +34,20 @@ export const EVENTS_KEPT = 1000;
 /** Evaluates the facts at the state's time and records an event for each change. */
 const reevaluate = (state: AppState): AppState => {
   const { topology, inventory, options, facts, nowMs } = state;
-  const evaluatedCluster = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
+  const evaluatedCluster = evaluateCluster({
+    topology,
+    inventory,
+    facts,
+    options,
+    nowMs,
+    previous: state.cluster,
+  });
   const cluster =
     state.fleet === undefined ? evaluatedCluster : withFleet(evaluatedCluster, state.fleet, nowMs);
   const changes = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
   const newEvents = changes.filter((event) => !isRepetition(event, state.events));
-  const notice = runOutNotice(state.cluster, cluster);
-  return withStory(state, {
+  const notice = maintenanceExpiryNotice(state.cluster, cluster);
+  return withHeaderHistory(state, {
     ...(notice === undefined ? state : withNotice(state, notice, 'info')),
     cluster,
     events:
@@ -60,11 +67,11 @@ const applyConfiguration = (
     ...state,
     mode,
     // Unchanged options stay the same object, so that cached verdicts remain valid.
-    options: share(state.options, lag === undefined ? options : { ...options, lag }),
+    options: reuseIfEqual(state.options, lag === undefined ? options : { ...options, lag }),
   };
   if (topology === state.topology && inventory === state.inventory) return reevaluate(next);
   const nodes = { before: state.inventory.nodes, now: inventory.nodes };
-  const facts = carriedFacts(state.facts, expectedTargets(topology, inventory), nodes);
+  const facts = carryOverFacts(state.facts, expectedTargets(topology, inventory), nodes);
   // "No errors" says nothing about a service that was found later, so "healthy" waits for the next reading of the logs.
   const hasNewService = topology.services.some(({ name }) => !serviceByName(state.topology, name));
   const logErrors = new Map(
@@ -73,17 +80,17 @@ const applyConfiguration = (
   const evaluatedState = reevaluate({ ...next, topology, inventory, facts: { ...facts, logErrors } });
   const marks = [...state.ui.marks].filter((id) => evaluatedState.cluster.instances.has(id));
   // The paused view may show nodes and services that the new configuration does not have.
-  return { ...evaluatedState, held: undefined, ui: { ...evaluatedState.ui, marks: new Set(marks) } };
+  return { ...evaluatedState, pausedData: undefined, ui: { ...evaluatedState.ui, marks: new Set(marks) } };
 };
 
 /** A restored confirmation waits for a quiet keyboard again before it accepts a yes. */
 const disarmDialog = (dialog: Dialog | undefined): Dialog | undefined =>
-  dialog && { ...dialog, seen: undefined };
+  dialog && { ...dialog, armedFor: undefined };
 
 /** Restores from `before` everything that an Esc can change; changes from other sources stay. */
-const undoEsc = (state: AppState, before: AppState): Change => {
+const undoEsc = (state: AppState, before: AppState): StateChange => {
   // The Esc has left a recording for the live view, so return to the recorded moment.
-  if (before.now !== undefined && state.now === undefined) {
+  if (before.liveStatus !== undefined && state.liveStatus === undefined) {
     return { state, effects: [{ kind: 'travel', to: { beforeMs: before.nowMs + 1 } }] };
   }
   const restored = withUi(state, {
@@ -95,7 +102,7 @@ const undoEsc = (state: AppState, before: AppState): Change => {
       'otherFilter',
       'helpInFull',
       'marks',
-      'noted',
+      'acknowledged',
       'palette',
       'commandLine',
       'pageLines',
@@ -112,7 +119,7 @@ export const NOTICE_MS = 6000;
 /** Computes the next state and the requested effects. Pure. */
 export const reduce = (state: AppState, event: AppEvent): Outcome => outcomeOf(apply(state, event));
 
-const apply = (state: AppState, event: AppEvent): Change => {
+const apply = (state: AppState, event: AppEvent): StateChange => {
   switch (event.kind) {
     case 'command':
       return runKeyCommand(state, (current) => runCommand(current, event.command));
@@ -123,24 +130,24 @@ const apply = (state: AppState, event: AppEvent): Change => {
     case 'observed': {
       const evaluatedState = reevaluate({
         ...advanceTime(state, event),
-        facts: observe(state.facts, event.observations),
+        facts: applyObservations(state.facts, event.observations),
       });
-      return followBoot(keepCursorInPlace(state, expireNotice(withTrends(evaluatedState))));
+      return autoSwitchBootView(keepCursorInPlace(state, expireNotice(withTrends(evaluatedState))));
     }
     case 'tick':
       return keepCursorInPlace(state, expireNotice(reevaluate(advanceTime(state, event))));
     case 'moment':
-      return keepCursorInPlace(state, withStory(state, applyMoment(state, event)));
+      return keepCursorInPlace(state, withHeaderHistory(state, applyMoment(state, event)));
     case 'later':
-      return withLater({ ...state, laterActs: event.acts }, event.events);
+      return withLaterEvents({ ...state, laterActions: event.operatorActions }, event.events);
     case 'loaded': {
       const isUnchanged = Object.entries(event.data).every(
         ([name, value]) => Reflect.get(state, name) === value,
       );
       return isUnchanged ? state : keepCursorInPlace(state, { ...state, ...event.data });
     }
-    case 'look-as':
-      return lookAs(state, event.ui);
+    case 'copy-view-settings':
+      return withViewSettings(state, event.ui);
     case 'fleet':
       return keepCursorInPlace(state, reevaluate({ ...state, fleet: event.report }));
     case 'action':
@@ -150,7 +157,7 @@ const apply = (state: AppState, event: AppEvent): Change => {
     case 'planned':
       return state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state;
     case 'replanned':
-      return withUi(state, { dialog: replanned(state, event) });
+      return withUi(state, { dialog: dialogWithNewPlan(state, event) });
     case 'recent': {
       const { dialog } = state.ui;
       // The confirmation may have been answered or replaced in the meantime.
@@ -160,7 +167,7 @@ const apply = (state: AppState, event: AppEvent): Change => {
         : state;
     }
     case 'logs':
-      return takeBatches(state, event.update);
+      return addLogBatches(state, event.update);
     case 'remote-page':
       // Another page may have been opened in the meantime.
       return event.remotePage.request === state.remotePage?.request
@@ -170,11 +177,14 @@ const apply = (state: AppState, event: AppEvent): Change => {
       return keepCursorInPlace(state, applyConfiguration(state, event));
     case 'notice':
       return withNotice(state, event.text, event.tone);
-    case 'notice-over':
+    case 'notice-expired':
       return state.ui.notice === event.notice ? withUi(state, { notice: undefined }) : state;
     case 'returned':
-      return withUi(state, { away: false, ...(event.isSudden === true ? { ignored: 'all' } : {}) });
-    case 'plan-asked': {
+      return withUi(state, {
+        isTerminalHandedOver: false,
+        ...(event.isSudden === true ? { ignored: 'all' } : {}),
+      });
+    case 'plan-verifying': {
       const { dialog } = state.ui;
       return withUi(state, { dialog: dialog && { ...dialog, awaitsNodes: event.awaitsNodes } });
     }
@@ -185,20 +195,22 @@ const apply = (state: AppState, event: AppEvent): Change => {
       return event.notice === undefined ? closed : withNotice(closed, event.notice, 'info');
     }
     case 'refused':
-      return withNotice(keepView(state), event.reason, 'refused');
+      return withNotice(cancelBootAutoClose(state), event.reason, 'refused');
     case 'resized':
       return withUi(state, { bodyRows: event.bodyRows });
     case 'unreadable':
       return withUi(state, { unreadable: event.reason });
     case 'measured':
-      return withUi(withTop(state, { scroll: Math.min(topFrame(state.ui).scroll, event.lines) }), {
+      return withUi(withTopView(state, { scroll: Math.min(topFrame(state.ui).scroll, event.lines) }), {
         pageLines: event.lines,
       });
     case 'text':
       return typeText(state, event.text);
     case 'palette-at': {
       const { palette } = state.ui;
-      return palette ? withUi(state, { palette: { ...palette, at: event.id }, notice: undefined }) : state;
+      return palette
+        ? withUi(state, { palette: { ...palette, selectedId: event.id }, notice: undefined })
+        : state;
     }
   }
 };
@@ -220,17 +232,21 @@ const applyMoment = (state: AppState, { moment, isHeld }: EventOf<'moment'>): Ap
     ...state,
     ...pick(moment, 'topology', 'inventory', 'options', 'rollouts', 'timeZone'),
     ...recordedData,
-    later: [],
-    laterActs: [],
-    held: isHeld ? { ...recordedData, fleet: undefined } : undefined,
+    laterEvents: [],
+    laterActions: [],
+    pausedData: isHeld ? { ...recordedData, fleet: undefined } : undefined,
   });
 };
 
 /** Runs a key's command. Every key first removes the notice, because the notice covers the list of keys. */
-const runKeyCommand = (state: AppState, run: (state: AppState) => Change): Outcome => {
-  const cleared = withUi(keepView(state), { notice: undefined, ignored: undefined, isMoving: false });
+const runKeyCommand = (state: AppState, run: (state: AppState) => StateChange): Outcome => {
+  const cleared = withUi(cancelBootAutoClose(state), {
+    notice: undefined,
+    ignored: undefined,
+    isMoving: false,
+  });
   const outcome = closeLogs(outcomeOf(run(cleared)));
-  const next = pinned(state, outcome);
+  const next = pinCursorIfUsed(state, outcome);
   return {
     ...outcome,
     state: outcome.notice === undefined ? next : withNotice(next, outcome.notice, 'info'),
@@ -239,23 +255,27 @@ const runKeyCommand = (state: AppState, run: (state: AppState) => Change): Outco
 
 /** Creates the confirmation of a plan. If the console has chosen the target below the selected row, it says why. */
 const dialogOf = (state: AppState, { plan, recent = [] }: EventOf<'planned'>): Dialog => {
-  const inputs = { typed: '', ...whyOf(state, plan.refusals), ...(recent.length > 0 && { recent }) };
-  const singlePlan = plan.own ? undefined : singlePlanOf(plan);
+  const inputs = {
+    typed: '',
+    ...initialReasonField(state, plan.refusals),
+    ...(recent.length > 0 && { recent }),
+  };
+  const singlePlan = plan.customCommand ? undefined : singlePlanOf(plan);
   const resolved = singlePlan && resolveTarget(state, singlePlan.verb);
-  const chosen = resolved?.targets.map(targetName).join() === plan.name ? resolved.note : undefined;
-  return { kind: 'confirm', plan, ...inputs, ...(chosen !== undefined && { chosen }) };
+  const targetNote = resolved?.targets.map(targetName).join() === plan.name ? resolved.note : undefined;
+  return { kind: 'confirm', plan, ...inputs, ...(targetNote !== undefined && { targetNote }) };
 };
 
 /** Keeps the selected row at the same place on the screen when rows appear or disappear above it. */
 const keepCursorInPlace = (before: AppState, after: AppState): AppState => {
   const frame = topFrame(after.ui);
-  if (frame.anchor === undefined || after.held !== undefined) return after;
+  if (frame.anchor === undefined || after.pausedData !== undefined) return after;
   const ids = rowIds(after, frame);
-  const index = locate(ids, frame.anchor);
-  const rowShift = index - locate(rowIds(before, frame), frame.anchor);
+  const index = cursorIndex(ids, frame.anchor);
+  const rowShift = index - cursorIndex(rowIds(before, frame), frame.anchor);
   if (rowShift === 0) return after;
-  const scroll = follow(frame.scroll + rowShift, index, after.ui.bodyRows, ids.length);
-  return withTop(after, { scroll });
+  const scroll = scrollToShow(frame.scroll + rowShift, index, after.ui.bodyRows, ids.length);
+  return withTopView(after, { scroll });
 };
 
 const withNotice = (state: AppState, text: string, tone: NoticeTone): AppState =>

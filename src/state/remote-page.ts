@@ -1,13 +1,13 @@
 /** Opens the page whose lines are read from the nodes on demand. */
 
 import type { RemotePageRequest } from '../model/remote-page.ts';
-import { type Outcome, push } from './outcome.ts';
+import { type Outcome, pushView } from './outcome.ts';
 import { selectedSubject } from './rows.ts';
 import { type AppState, frameOf } from './state.ts';
 import { stopOf } from './what-if.ts';
 
 /** The selected service or instance, or why nothing can be read. */
-export const placeToRead = (state: AppState) => {
+export const remotePageSubject = (state: AppState) => {
   if (state.mode.source === 'past') return 'the files of the nodes are not recorded';
   const subject = stopOf(state, selectedSubject(state));
   if (subject === undefined || subject.kind === 'node') return 'choose a service first';
@@ -16,7 +16,7 @@ export const placeToRead = (state: AppState) => {
 
 /** Opens the page without any lines. */
 export const withRemotePage = (state: AppState, request: RemotePageRequest): AppState => ({
-  ...push(state, frameOf('remote-page', selectedSubject(state))),
+  ...pushView(state, frameOf('remote-page', selectedSubject(state))),
   remotePage: { request },
 });
 

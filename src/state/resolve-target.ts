@@ -3,34 +3,34 @@
  * row that the verb applies to.
  */
 
-import { FITS, isOffered } from '../act/plan/eligibility.ts';
-import { askGuard } from '../act/plan/steps.ts';
-import { deadUnits } from '../diagnose/health/units-to-start.ts';
-import { LONE_LEADER, loneLeader } from '../diagnose/steps/alternatives.ts';
+import { isOffered, REQUIRED_STATES } from '../act/plan/eligibility.ts';
+import { runGuard } from '../act/plan/steps.ts';
+import { predictBringUp } from '../diagnose/health/units-to-start.ts';
+import { LONE_LEADER_REASON, loneLeader } from '../diagnose/steps/alternatives.ts';
 import type { ActionTarget } from '../model/action.ts';
-import { targetName, targetWord } from '../model/actions/action-name.ts';
+import { targetName, targetShortName } from '../model/actions/action-name.ts';
 import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import { instanceSubject } from '../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../model/inventory.ts';
 import { instanceAt, instancesOf, subjectUnit } from '../model/lookup.ts';
 import type { UnitFacts } from '../model/observation.ts';
-import { type ResourceRef, refOf } from '../model/resource-ref.ts';
-import { sentenceList } from '../model/text/durations.ts';
+import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
+import { sentenceList } from '../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
-import { topologyAt } from '../model/topology/same-unit.ts';
-import { isUserUnit, unitsThere } from '../model/topology/service-units.ts';
+import { expandUnitPatterns, isUserUnit } from '../model/topology/service-units.ts';
+import { topologyAt } from '../model/topology/shared-unit-names.ts';
 import { placedTargets, unitsOfTarget } from '../model/topology/targets.ts';
-import { isFailing, isInactive, isRecurring } from '../model/unit.ts';
+import { isFailing, isInactive, isTriggeredOneshot } from '../model/unit-state.ts';
 import { nextStepsOf } from './derived.ts';
 import { selectedSubject, selectedUnit, treeRowsOf } from './rows.ts';
 import { parentOf } from './selection.ts';
-import { type AppState, shown, topFrame } from './state.ts';
+import { type AppState, displayedData, topFrame } from './state.ts';
 import { targetOf, targetsBelow, unitSubject } from './subjects.ts';
 
 /** Returns the ids of the instances that a mark on the selected row covers. */
 export const markableIds = (state: AppState): readonly InstanceId[] => {
-  const ref = refOf(selectedSubject(state));
+  const ref = parseResourceRef(selectedSubject(state));
   const visibleInstances = ref?.kind === 'service' ? filteredInstances(state, ref.service) : [];
   if (visibleInstances.length > 0) return visibleInstances.map(({ id }) => id);
   const isCovered = ({ service, node }: InstanceState): boolean => {
@@ -46,7 +46,7 @@ export const markableIds = (state: AppState): readonly InstanceId[] => {
 export const markedTargets = ({ ui, topology, inventory }: AppState): readonly ActionTarget[] =>
   ui.marks.size > 0 && ['tree', 'nodes'].includes(topFrame(ui).view)
     ? placedTargets(inventory, topology.services).filter((target) =>
-        ui.marks.has(instanceId(targetWord(target), target.node)),
+        ui.marks.has(instanceId(targetShortName(target), target.node)),
       )
     : [];
 
@@ -80,13 +80,13 @@ const explainedChoice = (
 
 /** Returns the target's units to which the verb may apply; undefined without a systemd snapshot of its node. */
 const unitFactsOf = (state: AppState, verb: Verb, target: ActionTarget): readonly UnitFacts[] | undefined => {
-  const snapshot = shown(state).facts.units.get(target.node);
+  const snapshot = displayedData(state).facts.units.get(target.node);
   const isIncludedInNodeAction = (unit: string): boolean =>
     !isUserUnit(unit) && (verbs[verb].onNode === 'units' || !stepByName(state.topology, unit));
   const patterns = unitsOfTarget(state, target).filter(
     (unit) => target.kind !== 'node' || isIncludedInNodeAction(unit),
   );
-  const names = unitsThere(patterns, snapshot);
+  const names = expandUnitPatterns(patterns, snapshot);
   return snapshot?.units.filter(({ unit }) => names.includes(unit));
 };
 
@@ -95,7 +95,7 @@ const resolveByCondition = (
   state: AppState,
   ref: ResourceRef,
   verb: Verb,
-  condition: keyof typeof FITS,
+  condition: keyof typeof REQUIRED_STATES,
 ): ResolvedTarget => {
   const candidates = targetsBelow(state, ref);
   const kind = candidates[0]?.kind;
@@ -110,10 +110,10 @@ const resolveByCondition = (
   if (targets.length > 0)
     return ref.kind === 'service' ? explainedChoice(condition, targets, candidates.length) : { targets };
   // The verb applies to no unit, so choose the message that explains why.
-  const { none, not, retried } = FITS[condition];
-  if (retried !== undefined && units.some((targetUnits) => targetUnits?.some(isFailing)))
-    return noTarget(retried);
-  return noTarget(ref.kind === 'service' || ref.kind === 'node' ? none : not);
+  const { groupHint, unitHint, autoRestartHint } = REQUIRED_STATES[condition];
+  if (autoRestartHint !== undefined && units.some((targetUnits) => targetUnits?.some(isFailing)))
+    return noTarget(autoRestartHint);
+  return noTarget(ref.kind === 'service' || ref.kind === 'node' ? groupHint : unitHint);
 };
 
 /** The verdicts that call for a restart, worst first. A restart does not help blocked or unreachable instances. */
@@ -143,7 +143,7 @@ const filteredInstances = (state: AppState, service: string): readonly InstanceS
 };
 
 const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   if (ref.kind === 'instance') return instanceAt(cluster, ref) ? { targets: [ref] } : noTarget();
   if (ref.kind === 'node') {
     const worst = worstInstances([...cluster.instances.values()].filter(({ node }) => node === ref.node));
@@ -161,7 +161,7 @@ const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
     return { targets: visibleInstances.map(instanceSubject), note: 'the only one that the filter shows' };
   const leader = loneLeader(ref.service, cluster);
   return leader
-    ? { targets: [instanceSubject(leader)], note: LONE_LEADER }
+    ? { targets: [instanceSubject(leader)], note: LONE_LEADER_REASON }
     : worstInstances(instancesOf(cluster, ref.service));
 };
 
@@ -175,7 +175,7 @@ const failingBelow = (state: AppState, ref: ResourceRef): readonly ActionTarget[
   const ids = state.inventory.nodes
     .filter(({ name }) => !('node' in ref) || ref.node === name)
     .flatMap(({ name }) =>
-      (shown(state).facts.units.get(name)?.units ?? [])
+      (displayedData(state).facts.units.get(name)?.units ?? [])
         .filter((unit) => isFailing(unit) && isBelow(unit.unit, name))
         .map(({ unit }) => unitSubject(state, unit, name)),
     );
@@ -198,11 +198,11 @@ const resolveRerun = (state: AppState, ref: ResourceRef): ResolvedTarget => {
 const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): ResolvedTarget => {
   if (ref?.kind === 'node') return { targets: [ref] };
   if (ref !== undefined && 'node' in ref)
-    return { targets: [{ kind: 'node', node: ref.node }], note: `the node of ${targetWord(ref)}` };
-  const { units, conditions } = shown(state).facts;
+    return { targets: [{ kind: 'node', node: ref.node }], note: `the node of ${targetShortName(ref)}` };
+  const { units, conditions } = displayedData(state).facts;
   const nodes = state.inventory.nodes.flatMap((node) => {
     const snapshot = units.get(node.name);
-    const dead = snapshot && deadUnits(state.topology, node, snapshot, conditions.get(node.name));
+    const dead = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
     return dead?.starts.length ? [node.name] : [];
   });
   const [node] = nodes;
@@ -213,7 +213,7 @@ const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): Resolved
 
 /** Returns the targets of a verb on the selected row. Marks are not considered. */
 export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
-  const ref = refOf(selectedSubject(state));
+  const ref = parseResourceRef(selectedSubject(state));
   const nodes = selectedUnit(state)?.nodes;
   // A row of the units view covers only its own nodes, which may be fewer than those of the service.
   if (nodes !== undefined && ref?.kind === 'service') {
@@ -223,9 +223,9 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   }
   if (verb === 'bring-up') return resolveBringUp(state, ref);
   if (ref === undefined) return noTarget();
-  const { fits } = verbs[verb];
-  if (fits !== undefined) return resolveByCondition(state, ref, verb, fits);
-  return verb === 'rerun' && !allTargetUnitsMatch(state, isRecurring)
+  const { requiredState } = verbs[verb];
+  if (requiredState !== undefined) return resolveByCondition(state, ref, verb, requiredState);
+  return verb === 'rerun' && !allTargetUnitsMatch(state, isTriggeredOneshot)
     ? resolveRerun(state, ref)
     : resolveRestart(state, ref);
 };
@@ -233,7 +233,7 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
 /** True if a restart of the selected row has targets, and the unit of each passes the test. */
 const allTargetUnitsMatch = (state: AppState, predicate: (unit: UnitFacts) => boolean): boolean => {
   const { targets } = resolveTarget(state, 'restart');
-  const units = targets.map((target) => subjectUnit(shown(state).cluster, target));
+  const units = targets.map((target) => subjectUnit(displayedData(state).cluster, target));
   return units.length > 0 && units.every((unit) => unit !== undefined && predicate(unit));
 };
 
@@ -255,10 +255,10 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
 /** Returns the verb that the selected row needs. Marked rows may need different verbs, and a restart suits them all. */
 export const rowVerb = (state: AppState): Verb => {
   if (markedTargets(state).length > 0) return 'restart';
-  const ref = refOf(selectedSubject(state));
+  const ref = parseResourceRef(selectedSubject(state));
   // For an unwatched unit, only its entry in the unit list is known.
   if (ref === undefined) return isInactive(selectedUnit(state)?.listed) ? 'start' : 'restart';
-  if (ref.kind === 'step' || allTargetUnitsMatch(state, isRecurring)) return 'rerun';
+  if (ref.kind === 'step' || allTargetUnitsMatch(state, isTriggeredOneshot)) return 'rerun';
   const nodes = (ref.kind === 'node' ? [ref] : resolveTarget(state, 'restart').targets).map(
     ({ node }) => node,
   );
@@ -272,6 +272,6 @@ export const rowVerb = (state: AppState): Verb => {
   // The units are stopped. A bring-up of their node is preferred if it is the next repair step and starts them all.
   if (nextRepair?.verb !== 'bring-up' || resolveTarget(state, 'bring-up').targets.length === 0)
     return 'start';
-  const { starts } = askGuard(state.cluster, nextRepair).affected;
+  const { starts } = runGuard(state.cluster, nextRepair).affected;
   return allTargetUnitsMatch(state, ({ unit }) => starts.includes(unit)) ? 'bring-up' : 'start';
 };

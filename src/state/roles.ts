@@ -1,6 +1,6 @@
 /** Names the role of an instance in the terms of its kind of group. Pure. */
 
-import { isAsync } from '../diagnose/health/quorum.ts';
+import { replicatesAsynchronously } from '../diagnose/health/quorum.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import type { Topology } from '../model/topology-schema.ts';
@@ -11,6 +11,6 @@ export const roleText = (
   { service, raft, fixedRole }: InstanceState,
 ): string | undefined => {
   const spec = serviceByName(topology, service);
-  if (raft === undefined || !(fixedRole || (spec && isAsync(spec)))) return raft;
+  if (raft === undefined || !(fixedRole || (spec && replicatesAsynchronously(spec)))) return raft;
   return raft === 'leader' ? 'primary' : 'standby';
 };

@@ -1,41 +1,41 @@
 /** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
 
-import { type InterruptedRollout, serviceLeft } from '../act/audit/interrupted.ts';
+import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
-import { targetWord } from '../model/actions/action-name.ts';
+import { targetShortName } from '../model/actions/action-name.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
-import { partsOf } from '../model/resource-ref.ts';
+import { splitInstanceId } from '../model/resource-ref.ts';
 import type { Rollout, RolloutRequest } from '../model/rollout.ts';
-import { plural } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
-import { unitIn } from '../model/unit.ts';
-import { ownRunningRollouts } from './actions.ts';
-import { type Change, withEffect, withUi } from './outcome.ts';
+import { unitIn } from '../model/unit-state.ts';
+import { localRunningRollouts } from './actions.ts';
+import { type StateChange, withEffect, withUi } from './outcome.ts';
 import { markedTargets, resolveTarget } from './resolve-target.ts';
 import { selectedRollout } from './rows.ts';
-import type { AppState, SteerDialog } from './state.ts';
+import type { AppState, RolloutControlDialog } from './state.ts';
 import { planningState } from './unit-preview.ts';
 
 /** Returns the request for a verb: on the marked rows, or else on the selected row. Undefined without a target. */
 export const requestFor = (state: AppState, verb: Verb): ActionRequest | RolloutRequest | undefined => {
-  const marked = markedFor(state, verb);
+  const marked = markedTargetsFor(state, verb);
   const targets = marked.length > 0 ? marked : resolveTarget(state, verb).targets;
   const [target] = targets;
   if (target === undefined || targets.length === 1) return target && { verb, target };
   const name =
-    marked.length > 0 ? `${marked.length} marked` : `${targetWord(target)} on ${targets.length} nodes`;
+    marked.length > 0 ? `${marked.length} marked` : `${targetShortName(target)} on ${targets.length} nodes`;
   return { verb, targets, name, batch: 1 };
 };
 
 /** Returns the marked targets. A rerun and a bring-up ignore marks, and apply to the selected row only. */
-export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
-  verb === 'restart' || verbs[verb].fits !== undefined ? markedTargets(state) : [];
+export const markedTargetsFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
+  verb === 'restart' || verbs[verb].requiredState !== undefined ? markedTargets(state) : [];
 
 /** Returns the request for a reload in place of the restart in the open confirmation, if all its units can reload. */
-export const reloadInstead = (state: AppState): RolloutRequest | undefined => {
+export const reloadAlternative = (state: AppState): RolloutRequest | undefined => {
   const { dialog } = state.ui;
   if (dialog?.kind !== 'confirm' || dialog.plan.verb !== 'restart') return undefined;
   const { facts } = planningState(state, dialog.plan);
@@ -49,25 +49,27 @@ export const reloadInstead = (state: AppState): RolloutRequest | undefined => {
 };
 
 /** Returns the interrupted rollout, until the operator has dismissed the line about it. */
-export const unreadInterrupted = ({ interrupted, ui }: AppState): InterruptedRollout | undefined =>
-  interrupted === undefined || ui.noted.has(interrupted.id) ? undefined : interrupted;
+export const unacknowledgedInterruption = ({ interrupted, ui }: AppState): InterruptedRollout | undefined =>
+  interrupted === undefined || ui.acknowledged.has(interrupted.id) ? undefined : interrupted;
 
 /** Returns the request for the remaining targets of the interrupted rollout, or why there is none. */
-export const restOfInterrupted = ({ interrupted, topology }: AppState): RolloutRequest | string => {
+export const continuationRequest = ({ interrupted, topology }: AppState): RolloutRequest | string => {
   if (interrupted === undefined) return 'no rollout was interrupted';
-  const { verb, batch, left } = interrupted;
+  const { verb, batch, remainingTargets } = interrupted;
   const targets: ActionTarget[] = [];
-  for (const target of left) {
-    const { name, node } = partsOf(target);
+  for (const target of remainingTargets) {
+    const { name, node } = splitInstanceId(target);
     if (node === '') targets.push({ kind: 'node', node: name });
     else if (serviceByName(topology, name) !== undefined)
       targets.push({ kind: 'instance', service: name, node });
     else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
     else return `${name} has not been found on the nodes`;
   }
-  const service = serviceLeft(interrupted);
+  const service = serviceOfRemainingTargets(interrupted);
   const name =
-    service === undefined ? plural(left.length, 'target') : `${service} on ${plural(left.length, 'node')}`;
+    service === undefined
+      ? plural(remainingTargets.length, 'target')
+      : `${service} on ${plural(remainingTargets.length, 'node')}`;
   return { verb, targets, name, batch };
 };
 
@@ -75,25 +77,26 @@ export const restOfInterrupted = ({ interrupted, topology }: AppState): RolloutR
 export const runningRollout = (state: AppState): Rollout | undefined => {
   if (state.mode.source === 'past' || state.logs !== undefined) return undefined;
   const running = state.rollouts.filter(
-    (rollout) => !hasEnded(rollout) && !singlePlanOf(rollout.plan) && rollout.asked !== 'abort',
+    (rollout) => !hasEnded(rollout) && !singlePlanOf(rollout.plan) && rollout.pendingRequest !== 'abort',
   );
   return running.find((rollout) => rollout === selectedRollout(state)) ?? running[0];
 };
 
 /** Returns the confirmation for ending the selected or running rollout, or why none can be ended. */
-export const cancelDialog = (state: AppState): SteerDialog | string => {
-  const rollout = selectedRollout(state) ?? ownRunningRollouts(state)[0];
+export const cancelDialog = (state: AppState): RolloutControlDialog | string => {
+  const rollout = selectedRollout(state) ?? localRunningRollouts(state)[0];
   if (rollout === undefined) return 'no action is running';
   if (hasEnded(rollout)) return 'this action has ended';
-  if (rollout.asked === 'abort') return 'it will stop after the current step';
+  if (rollout.pendingRequest === 'abort') return 'it will stop after the current step';
   const action = singleActionOf(rollout);
   if (action?.from !== undefined) return 'another console sent this action';
-  const how = action === undefined ? 'abort' : action.phase === 'waiting' ? 'take-back' : 'unwatch';
-  return { kind: 'steer', how, id: rollout.id, name: rolloutName(rollout.plan) };
+  const operation =
+    action === undefined ? 'abort' : action.phase === 'waiting' ? 'cancel-waiting' : 'unwatch';
+  return { kind: 'steer', operation, id: rollout.id, name: rolloutName(rollout.plan) };
 };
 
 /** Pauses a rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
-export const holdRollout = (state: AppState, { id, plan, asked }: Rollout): Change =>
-  asked === 'pause'
-    ? withUi(state, { dialog: { kind: 'steer', how: 'resume', id, name: rolloutName(plan) } })
-    : withEffect(state, { kind: 'steer-rollout', id, how: 'pause' });
+export const toggleRolloutPause = (state: AppState, { id, plan, pendingRequest }: Rollout): StateChange =>
+  pendingRequest === 'pause'
+    ? withUi(state, { dialog: { kind: 'steer', operation: 'resume', id, name: rolloutName(plan) } })
+    : withEffect(state, { kind: 'control-rollout', id, how: 'pause' });

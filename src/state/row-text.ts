@@ -2,13 +2,13 @@
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
-import { isAct } from '../history/incident/act-events.ts';
+import { isOperatorActionEvent } from '../history/incident/action-events.ts';
 import { isChange } from '../history/incident/change-events.ts';
-import { isFromJournal } from '../logs/model.ts';
-import { pendingText, targetName } from '../model/actions/action-name.ts';
+import { isFromJournal } from '../logs/log-types.ts';
+import { pendingJobText, targetName } from '../model/actions/action-name.ts';
 import { subjectName } from '../model/finding.ts';
 import { instanceAt, subjectStep } from '../model/lookup.ts';
-import { refOf } from '../model/resource-ref.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
 import { isQueued } from './actions.ts';
@@ -26,7 +26,7 @@ import {
   selectedSubject,
   selectedUnit,
 } from './rows.ts';
-import { type AppState, shown, topFrame } from './state.ts';
+import { type AppState, displayedData, topFrame } from './state.ts';
 import { stopOf, whatIfOf } from './what-if.ts';
 
 const joinNonEmpty = (...parts: readonly (string | undefined)[]): string =>
@@ -35,10 +35,10 @@ const joinNonEmpty = (...parts: readonly (string | undefined)[]): string =>
 const selectedEventText = (state: AppState): string | undefined => {
   const event = selectedEvent(state);
   if (event === undefined) return undefined;
-  if (isQueued(event)) return `${pendingText(event.job)} on ${event.node}`;
+  if (isQueued(event)) return `${pendingJobText(event.job)} on ${event.node}`;
   const clock = formatClock(event.atMs, state.timeZone);
-  if (isChange(event)) return joinNonEmpty(clock, eventSubject(event), event.change.word, event.reason);
-  if (isAct(event)) return joinNonEmpty(clock, event.act.what, event.reason);
+  if (isChange(event)) return joinNonEmpty(clock, eventSubject(event), event.change.label, event.reason);
+  if (isOperatorActionEvent(event)) return joinNonEmpty(clock, event.action.description, event.reason);
   const arrow = event.from === undefined ? undefined : '→';
   const newVerdict = isFromJournal(event) ? undefined : event.to;
   return joinNonEmpty(clock, eventSubject(event), event.from, arrow, newVerdict, event.reason);
@@ -47,9 +47,9 @@ const selectedEventText = (state: AppState): string | undefined => {
 /** Returns the commands of an action, or the name of a rollout, with the status as a shell comment. */
 const selectedActionText = (state: AppState): string | undefined => {
   const action = selectedAction(state);
-  if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
+  if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.message}`;
   const rollout = selectedRollout(state);
-  return rollout && joinNonEmpty(rolloutName(rollout.plan), '#', rollout.words);
+  return rollout && joinNonEmpty(rolloutName(rollout.plan), '#', rollout.message);
 };
 
 /** "chainfire@node02 down exit 3, 5 restarts"; undefined when nothing is selected. */
@@ -64,7 +64,7 @@ export const rowText = (state: AppState): string | undefined => {
     case 'nodes': {
       const group = selectedGroup(state);
       return group
-        ? joinNonEmpty(group.name, group.verdict, group.words)
+        ? joinNonEmpty(group.name, group.verdict, group.message)
         : subjectText(state, selectedSubject(state));
     }
     case 'units': {
@@ -77,7 +77,7 @@ export const rowText = (state: AppState): string | undefined => {
       return impactText(state);
     case 'steps': {
       const step = selectedStep(state);
-      return step && joinNonEmpty(step.words, ' # ', step.why);
+      return step && joinNonEmpty(step.message, ' # ', step.why);
     }
     case 'what-if': {
       const stop = stopOf(state, selectedSubject(state));
@@ -89,8 +89,8 @@ export const rowText = (state: AppState): string | undefined => {
 };
 
 const subjectText = (state: AppState, id: string | undefined): string | undefined => {
-  const { cluster } = shown(state);
-  const ref = refOf(id);
+  const { cluster } = displayedData(state);
+  const ref = parseResourceRef(id);
   switch (ref?.kind) {
     case 'step':
       return (
@@ -108,7 +108,7 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
       const node = cluster.nodes.get(ref.node);
       const row = fleetRowsOf(state).find((one) => one.node === ref.node);
       return node === undefined
-        ? row && joinNonEmpty(row.node, row.verdict, row.words)
+        ? row && joinNonEmpty(row.node, row.verdict, row.message)
         : joinNonEmpty(node.name, node.verdict, reasonText(node.reason));
     }
     case 'level': {

@@ -1,30 +1,42 @@
 /** Computes the rows of each view as the screen shows them now, and finds the row under the cursor. Pure. */
 
 import { reasonText } from '../diagnose/reasons/text.ts';
-import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incident/act-events.ts';
-import { type Act, actsOf } from '../history/incident/acts.ts';
+import {
+  isOperatorActionEvent,
+  mergeEventsByTime,
+  type OperatorActionEvent,
+  operatorActionEvent,
+} from '../history/incident/action-events.ts';
 import { changeEvents, isChange } from '../history/incident/change-events.ts';
+import { type OperatorAction, operatorActionsOf } from '../history/incident/operator-actions.ts';
 import type { Action, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { actionsOf, singleActionOf } from '../model/actions/rollouts.ts';
 import type { ClusterEvent, InstanceState, NodeState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { instanceAt, nodeByName } from '../model/lookup.ts';
-import { refOf } from '../model/resource-ref.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { isQueued, openRollouts, queueRowsOf, rolloutRowId } from './actions.ts';
-import { bootRowIds, holderRow } from './boot.ts';
-import { nextStepId, nextStepsOf, oncePer, oncePerState, shownCluster, whileSame } from './derived.ts';
-import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
+import { bootRowIds, slowestNodeRowId } from './boot.ts';
+import {
+  displayedCluster,
+  memoizeByInputs,
+  nextStepId,
+  nextStepsOf,
+  oncePer,
+  oncePerState,
+} from './derived.ts';
+import { hostFigures, instanceFiguresOf, sortByFigure } from './figures.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
-import { locate } from './selection.ts';
+import { cursorIndex } from './selection.ts';
 import {
   type AppState,
+  type DisplayedData,
+  displayedData,
   type ResourceId,
-  type Shown,
-  shown,
   topFrame,
   treeFrame,
   type ViewId,
@@ -34,30 +46,36 @@ import { nodeRowId, subjectOf } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
 import { type FleetRow, filteredRows, fleetRows } from './tree/fleet-rows.ts';
 import { causeRow, type TreeRow, treeRows } from './tree/rows.ts';
-import { foldedLevelsOf } from './unfolded.ts';
-import { unitRowSubject, unitRowsOf } from './units.ts';
+import { foldedLevelsOf } from './tree-folding.ts';
+import { unitRowSubject, unitRowsOf } from './unit-rows.ts';
 import { NEEDS_REBOOT, NEEDS_RESTART, needsRestart, rebootReasonOf } from './versions.ts';
 
 /** Returns each action once, newest first, from any console or run by hand. A rollout replaces its steps. */
-const actionEventsOf = (state: AppState): readonly ActEvent[] => {
-  const { rollouts, later, laterActs, mode } = state;
+const actionEventsOf = (state: AppState): readonly OperatorActionEvent[] => {
+  const { rollouts, laterEvents, laterActions, mode } = state;
   const consoleName = mode.source === 'past' ? 'the recording console' : 'this console';
-  const byId = new Map<string, ActEvent>();
-  const add = (records: readonly Act[], isRunning: boolean): void => {
-    for (const record of records) byId.set(record.id, actEvent(record, isRunning));
+  const byId = new Map<string, OperatorActionEvent>();
+  const add = (records: readonly OperatorAction[], isRunning: boolean): void => {
+    for (const record of records) byId.set(record.id, operatorActionEvent(record, isRunning));
   };
-  const withAuthor = (record: Act): Act => (record.who === '' ? { ...record, who: consoleName } : record);
-  add([...state.earlierActs, ...state.manualActs], false);
-  add(laterActs.map(withAuthor), true);
+  const withAuthor = (record: OperatorAction): OperatorAction =>
+    record.operator === '' ? { ...record, operator: consoleName } : record;
+  add([...state.earlierActions, ...state.manualActions], false);
+  add(laterActions.map(withAuthor), true);
   // Tracked actions come last, so that they replace other records. An unsent one also gets a row, to show why.
   const requestedActions = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
-  const trackedRecords = actsOf([], requestedActions, rollouts).map(withAuthor);
+  const trackedRecords = operatorActionsOf([], requestedActions, rollouts).map(withAuthor);
   add(trackedRecords, true);
   // A recording lists only the actions up to shortly after the displayed moment.
-  const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
+  const lastMs = Math.max(
+    displayedData(state).nowMs,
+    laterEvents[0]?.atMs ?? 0,
+    laterActions.at(-1)?.atMs ?? 0,
+  );
   return [...byId.values()]
     .filter(
-      ({ atMs, act }) => (atMs <= lastMs || trackedRecords.includes(act)) && !byId.has(act.partOf ?? ''),
+      ({ atMs, action }) =>
+        (atMs <= lastMs || trackedRecords.includes(action)) && !byId.has(action.partOf ?? ''),
     )
     .toSorted((one, other) => other.atMs - one.atMs);
 };
@@ -72,17 +90,19 @@ const buildTreeRows = (state: AppState): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
   const { sort } = treeFrame(state.ui);
   const rows = treeRows({
-    cluster: shownCluster(state),
+    cluster: displayedCluster(state),
     mode: sort === undefined ? state.ui.treeMode : 'instances',
     unfolded: state.ui.unfolded,
-    kept: pinnedRowId(state),
+    cursorId: pinnedRowId(state),
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
-    remarkOn: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
+    extraSearchText: (instance) => (needsRestart(state, instance) ? NEEDS_RESTART : ''),
   });
   if (sort === undefined) return rows;
   const figures = instanceFiguresOf(state);
-  return sortedBy(rows, sort, (row) => (row.kind === 'instance' ? figures.get(row.instance.id) : undefined));
+  return sortByFigure(rows, sort, (row) =>
+    row.kind === 'instance' ? figures.get(row.instance.id) : undefined,
+  );
 };
 
 const treeInputsOf = (state: AppState): readonly unknown[] => {
@@ -94,19 +114,19 @@ const treeInputsOf = (state: AppState): readonly unknown[] => {
     ui.filter.text,
     [...foldedLevelsOf(state)].join(),
   ];
-  return [shownCluster(state), fleet, versions, pinnedRowId(state), ...layout];
+  return [displayedCluster(state), fleet, versions, pinnedRowId(state), ...layout];
 };
 
-export const treeRowsOf = oncePerState(whileSame(treeInputsOf, buildTreeRows));
+export const treeRowsOf = oncePerState(memoizeByInputs(treeInputsOf, buildTreeRows));
 
 /** Rows of the home view if only Prometheus knows the nodes: those that are not healthy. */
 export const fleetRowsOf = oncePerState((state): readonly FleetRow[] => {
-  const fleet = shown(state).fleet?.fleet;
+  const fleet = displayedData(state).fleet?.fleet;
   return fleet === undefined ? [] : filteredRows(fleetRows(fleet, state.topology), state.ui.filter.text);
 });
 
 const filteredNodes = (state: AppState): readonly NodeState[] => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   const matches = filterOf(state.ui.filter.text);
   const titles = new Map(state.topology.services.map(({ name, title }) => [name, title]));
   return state.inventory.nodes.flatMap((node) => {
@@ -140,7 +160,7 @@ const UNGROUPED_MAX = 20;
  */
 const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly NodeRow[] => {
   const cursorId = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
-  return groupNodes(nodes, shown(state).cluster).flatMap((group): readonly NodeRow[] => {
+  return groupNodes(nodes, displayedData(state).cluster).flatMap((group): readonly NodeRow[] => {
     const rows = group.nodes.map(nodeRow);
     if (rows.length === 1) return rows;
     const isFolded = !state.ui.unfolded.has(group.id);
@@ -152,7 +172,8 @@ const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly Nod
 export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
   const sort = state.ui.stack.find(({ view }) => view === 'nodes')?.sort;
   const nodes = filteredNodes(state);
-  if (sort !== undefined) return sortedBy(nodes, sort, ({ name }) => hostFigures(state, name)).map(nodeRow);
+  if (sort !== undefined)
+    return sortByFigure(nodes, sort, ({ name }) => hostFigures(state, name)).map(nodeRow);
   return nodes.length > UNGROUPED_MAX ? groupedRows(state, nodes) : nodes.map(nodeRow);
 });
 
@@ -171,22 +192,25 @@ const eventTags = ({ inventory }: AppState, { subject }: ClusterEvent): readonly
 };
 
 const changeEventsOf = oncePer(
-  (state) => shown(state).facts.changes,
-  (state) => changeEvents(shown(state).facts.changes),
+  (state) => displayedData(state).facts.changes,
+  (state) => changeEvents(displayedData(state).facts.changes),
 );
 
 /** Returns all events, actions and changes, newest first. Events before the console started come from journals. */
 export const allEventsOf = (state: AppState): readonly ClusterEvent[] => {
-  const { events, facts } = shown(state);
+  const { events, facts } = displayedData(state);
   const journalEvents = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
-  const withActions = inOrderOfTime([...state.later, ...events, ...journalEvents], actionEventsOf(state));
-  return inOrderOfTime(withActions, changeEventsOf(state));
+  const withActions = mergeEventsByTime(
+    [...state.laterEvents, ...events, ...journalEvents],
+    actionEventsOf(state),
+  );
+  return mergeEventsByTime(withActions, changeEventsOf(state));
 };
 
 /** The text of an event that the filter is matched against. */
 const searchableText = (event: ClusterEvent): string => {
-  if (isAct(event)) return `${event.act.what} ${event.reason}`;
-  const change = isChange(event) ? event.change.word : event.to;
+  if (isOperatorActionEvent(event)) return `${event.action.description} ${event.reason}`;
+  const change = isChange(event) ? event.change.label : event.to;
   return `${eventSubject(event)} ${event.from ?? ''} ${change} ${event.reason}`;
 };
 
@@ -204,7 +228,7 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
 export const eventRowId = (event: ClusterEvent): ResourceId => {
   if (isQueued(event)) return `queued:${event.job.id}@${event.node}`;
   if (isChange(event)) return `act:${event.change.id}`;
-  return isAct(event) ? `act:${event.act.id}` : `event:${event.seq}`;
+  return isOperatorActionEvent(event) ? `act:${event.action.id}` : `event:${event.seq}`;
 };
 
 /** Ids of the rows that the cursor can reach in this view, top to bottom; empty for pages that only scroll. */
@@ -237,10 +261,10 @@ export const selectedRow = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
   const ids = rowIds(state, frame);
   const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
-  const cause = isFollowing ? causeRow(treeRowsOf(state), shown(state).cluster) : undefined;
+  const cause = isFollowing ? causeRow(treeRowsOf(state), displayedData(state).cluster) : undefined;
   const slowestNodeId =
-    frame.view === 'first-boot' && frame.anchor === undefined ? holderRow(state) : undefined;
-  return cause?.id ?? slowestNodeId ?? ids[locate(ids, frame.anchor)];
+    frame.view === 'first-boot' && frame.anchor === undefined ? slowestNodeRowId(state) : undefined;
+  return cause?.id ?? slowestNodeId ?? ids[cursorIndex(ids, frame.anchor)];
 };
 
 /** Builds a selector for the row under the cursor. It returns undefined while another view is on the screen. */
@@ -276,7 +300,7 @@ export const selectedAction = (state: AppState): Action | undefined => {
 
 /** The selected node, if only Prometheus knows it so far. */
 export const nodeToWatch = (state: AppState): NodeName | undefined => {
-  const ref = refOf(selectedSubject(state));
+  const ref = parseResourceRef(selectedSubject(state));
   const isKnown = ref?.kind !== 'node' || state.cluster.nodes.has(ref.node);
   return state.fleet === undefined || isKnown ? undefined : ref.node;
 };
@@ -288,7 +312,7 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
   if (id === undefined) return undefined;
   switch (frame.view) {
     case 'nodes': {
-      const ref = refOf(id);
+      const ref = parseResourceRef(id);
       if (ref?.kind !== 'node') return undefined;
       return frame.column === undefined
         ? id
@@ -305,7 +329,7 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
     }
     case 'steps': {
       const step = selectedStep(state);
-      const target = step?.action?.target ?? step?.about;
+      const target = step?.action?.target ?? step?.manualTarget;
       return target && subjectOf(target);
     }
     default:
@@ -331,11 +355,14 @@ const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): R
   if (subject.kind !== 'instance') return `${subject.kind}:${subject.name}`;
   const { service: name, node } = subject;
   // An action may be on a step, or on a unit that has no page.
-  if (!isAct(event) || serviceByName(topology, name) !== undefined) return subjectOf(subject);
+  if (!isOperatorActionEvent(event) || serviceByName(topology, name) !== undefined) return subjectOf(subject);
   return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
 };
 
-export const instanceOfSubject = (data: Shown, id: ResourceId | undefined): InstanceState | undefined => {
-  const ref = refOf(id);
+export const instanceOfSubject = (
+  data: DisplayedData,
+  id: ResourceId | undefined,
+): InstanceState | undefined => {
+  const ref = parseResourceRef(id);
   return ref?.kind === 'instance' ? instanceAt(data.cluster, ref) : undefined;
 };

@@ -1,12 +1,12 @@
 /** Locates the cursor in a list whose rows appear and disappear. Pure arithmetic on ids. */
-import { refOf } from '../model/resource-ref.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import type { Anchor, ResourceId } from './state.ts';
 
 const clamp = (value: number, low: number, high: number): number => Math.min(Math.max(value, low), high);
 
 /** The parent row: an instance's service. Undefined for rows without a parent. */
 export const parentOf = (id: ResourceId): ResourceId | undefined => {
-  const ref = refOf(id);
+  const ref = parseResourceRef(id);
   return ref?.kind === 'instance' ? `service:${ref.service}` : undefined;
 };
 
@@ -14,14 +14,14 @@ export const parentOf = (id: ResourceId): ResourceId | undefined => {
 const initialIndex = (ids: readonly ResourceId[]): number =>
   Math.max(
     0,
-    ids.findIndex((id) => refOf(id)?.kind !== 'level'),
+    ids.findIndex((id) => parseResourceRef(id)?.kind !== 'level'),
   );
 
 /**
  * Index of the row under the cursor: the anchored row, otherwise its parent, otherwise the row that took its place. -1
  * only if there are no rows.
  */
-export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): number => {
+export const cursorIndex = (ids: readonly ResourceId[], anchor: Anchor | undefined): number => {
   if (ids.length === 0) return -1;
   if (anchor === undefined) return initialIndex(ids);
   const exactIndex = ids.indexOf(anchor.id);
@@ -36,7 +36,7 @@ export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): 
 };
 
 /** The first visible row, chosen so that row `index` is visible with as little scrolling as possible. */
-export const follow = (scroll: number, index: number, height: number, count: number): number => {
+export const scrollToShow = (scroll: number, index: number, height: number, count: number): number => {
   const maxScroll = Math.max(0, count - height);
   if (height <= 0) return 0;
   const top = clamp(scroll, 0, maxScroll);

@@ -2,17 +2,17 @@
 
 import type { InterruptedRollout } from '../act/audit/interrupted.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
-import type { Act } from '../history/incident/acts.ts';
-import type { OverTrouble } from '../history/incident/troubled-times.ts';
-import type { JournalEvent } from '../logs/model.ts';
+import type { EndedIncident } from '../history/incident/incident-times.ts';
+import type { OperatorAction } from '../history/incident/operator-actions.ts';
+import type { JournalEvent } from '../logs/log-types.ts';
 import type { ActionTarget } from '../model/action.ts';
-import type { OwnCommand } from '../model/actions/own-command.ts';
+import type { CustomCommand } from '../model/actions/custom-command.ts';
 import type { Activities } from '../model/activity.ts';
-import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
+import type { Cluster, ClusterEvent, ClusterFacts, EvaluationOptions, Verdict } from '../model/cluster.ts';
+import type { Problem } from '../model/config-problem.ts';
 import { type InstanceId, type Inventory, type NodeName, THIS_HOST } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Observation } from '../model/observation.ts';
-import type { Problem } from '../model/problem.ts';
 import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
@@ -93,12 +93,12 @@ export type NoticeTone = 'info' | 'refused' | 'good' | 'bad';
 export type Notice = { readonly text: string; readonly tone: NoticeTone; readonly untilMs: number };
 
 /** The operator's reason. Where the configuration requires one, it is asked for before anything else. */
-export type Why = { readonly text: string; readonly given: boolean };
+export type ReasonInput = { readonly text: string; readonly given: boolean };
 
 type Confirmation = {
-  readonly why?: Why;
+  readonly why?: ReasonInput;
   /** The confirmation that was on screen while the keyboard was quiet: only that one accepts a yes. */
-  readonly seen?: unknown;
+  readonly armedFor?: unknown;
   /** True while the nodes are polled to verify the plan. Their answers may replace it, so no yes is accepted. */
   readonly awaitsNodes?: boolean;
 };
@@ -108,11 +108,11 @@ export type ActionDialog = Confirmation & {
   readonly kind: 'confirm';
   readonly plan: RolloutPlan;
   /** The version of the plan that the operator has read or acknowledged; absent until such a version is replaced. */
-  readonly read?: RolloutPlan;
+  readonly reviewedPlan?: RolloutPlan;
   /** The version with which the present confirmation began; by default `plan`. */
-  readonly asked?: RolloutPlan;
+  readonly promptedPlan?: RolloutPlan;
   /** Why this instance is the target although it was not the selected row: "the only one of 3 that is down". */
-  readonly chosen?: string;
+  readonly targetNote?: string;
   /** Recent actions of others on the same targets, as sentences. */
   readonly recent?: readonly string[];
   /** `allowed`: a refused plan became possible. `changed`: the plan goes beyond `read`, and accepts no yes. */
@@ -129,9 +129,9 @@ export type ActionDialog = Confirmation & {
 type ShellDialog = Confirmation & { readonly kind: 'shell'; readonly node: NodeName };
 
 /** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
-export type SteerDialog = Confirmation & {
+export type RolloutControlDialog = Confirmation & {
   readonly kind: 'steer';
-  readonly how: 'resume' | 'abort' | 'take-back' | 'unwatch';
+  readonly operation: 'resume' | 'abort' | 'cancel-waiting' | 'unwatch';
   readonly id: string;
   readonly name: string;
 };
@@ -140,18 +140,18 @@ export type SteerDialog = Confirmation & {
 export type MaintenanceDialog = Confirmation &
   Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
-export type Dialog = ActionDialog | ShellDialog | SteerDialog | MaintenanceDialog;
+export type Dialog = ActionDialog | ShellDialog | RolloutControlDialog | MaintenanceDialog;
 
 /**
  * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.
  * `text`: characters that continue a text which closed a confirmation. `answers`: a second no after the confirmation.
  */
-export type Ignored = 'all' | 'text' | 'answers';
+export type IgnoredKeys = 'all' | 'text' | 'answers';
 
 type Palette = {
   readonly text: string;
   /** The entry under the cursor; undefined: the first, whichever it is. */
-  readonly at: string | undefined;
+  readonly selectedId: string | undefined;
 };
 
 /** The input of an ad hoc command. Its nodes are fixed when it opens, because the cursor may move by itself. */
@@ -183,10 +183,10 @@ export type Ui = {
   readonly commandLine?: CommandLine;
   readonly notice: Notice | undefined;
   /** Ids of ended actions whose end the operator has acknowledged. */
-  readonly noted: ReadonlySet<string>;
+  readonly acknowledged: ReadonlySet<string>;
   /** Another program has the terminal, or is about to get it: keys typed now are not for the console. */
-  readonly away: boolean;
-  readonly ignored: Ignored | undefined;
+  readonly isTerminalHandedOver: boolean;
+  readonly ignored: IgnoredKeys | undefined;
   /** True until the cursor has rested. Meanwhile, only the rows of the list are rendered. */
   readonly isMoving: boolean;
   /** Rows of the body, for paging and for keeping the cursor visible. */
@@ -207,7 +207,7 @@ export type Mode = {
   /** Every action requires a reason. */
   readonly needsReason?: boolean;
   readonly keys?: KeyMap;
-  readonly commands?: readonly OwnCommand[];
+  readonly commands?: readonly CustomCommand[];
   /** Names the environment in a label that is always visible: "PRODUCTION". */
   readonly banner?: string;
   /** Says what to try in a demo. It is shown below the view until the first action. */
@@ -219,7 +219,7 @@ export type Mode = {
 };
 
 /** The present status, which the screen reports while a live console shows the past. */
-export type Present = {
+export type LiveStatus = {
   readonly verdict: Verdict;
   readonly sentence: string;
   /** Actions of this console that still run. */
@@ -227,7 +227,7 @@ export type Present = {
 };
 
 /** The data on the screen: the live state, or the copy made when the operator paused. */
-export type Shown = {
+export type DisplayedData = {
   readonly facts: ClusterFacts;
   readonly cluster: Cluster;
   /** Set if only Prometheus knows the nodes. The inventory then holds those that were opened. */
@@ -250,7 +250,7 @@ export type ConfigStatus =
   | { readonly kind: 'waiting'; readonly until: string };
 
 /** The result of reading the configuration again. */
-export type Reloaded = 'holds' | 'waits' | 'unchanged' | 'bad';
+export type ReloadResult = 'holds' | 'waits' | 'unchanged' | 'bad';
 
 /** The configuration as it would be if `unit` were watched on `nodes`, and what was read to plan an action on it. */
 export type UnitPreview = {
@@ -261,16 +261,16 @@ export type UnitPreview = {
   readonly observations: readonly Observation[];
 };
 
-export type AppState = Shown & {
+export type AppState = DisplayedData & {
   readonly topology: Topology;
   readonly inventory: Inventory;
-  readonly options: JudgeOptions;
+  readonly options: EvaluationOptions;
   /** Every action and rollout, newest first. A single action is a rollout of one. */
   readonly rollouts: readonly Rollout[];
   /** A rollout whose console ended before it did, according to the audit. */
   readonly interrupted?: InterruptedRollout;
   /** The previous evaluation, which the header keeps showing while a change may be transient. */
-  readonly steadied?: Cluster;
+  readonly debouncedCluster?: Cluster;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */
@@ -290,21 +290,21 @@ export type AppState = Shown & {
   readonly config: ConfigStatus | undefined;
   readonly timeZone: TimeZone;
   /** Set while paused: what the screen shows. The rest of the state is still updated. */
-  readonly held: Shown | undefined;
+  readonly pausedData: DisplayedData | undefined;
   /** Events from the nodes' journals, newest first; empty until the effect `read-journals` has run. */
   readonly journals: readonly JournalEvent[];
   /** The actions of the hours before the console was opened, newest first, according to the audit. */
-  readonly earlierActs: readonly Act[];
+  readonly earlierActions: readonly OperatorAction[];
   /** The commands that people ran with sudo on the nodes; empty until the effect `read-journals` has run. */
-  readonly manualActs: readonly Act[];
+  readonly manualActions: readonly OperatorAction[];
   /** The last incident before the console was opened, until the operator has looked at the past. */
-  readonly earlier: OverTrouble | undefined;
+  readonly earlierIncident: EndedIncident | undefined;
   /** In the past: what changed soon after the shown moment, newest first. */
-  readonly later: readonly ClusterEvent[];
+  readonly laterEvents: readonly ClusterEvent[];
   /** The operators' actions in that time, oldest first. */
-  readonly laterActs: readonly Act[];
+  readonly laterActions: readonly OperatorAction[];
   /** The status of the live console, if this state is a moment of that console's past. */
-  readonly now: Present | undefined;
+  readonly liveStatus: LiveStatus | undefined;
 };
 
 export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
@@ -321,7 +321,7 @@ export const isPage = (view: ViewId): boolean => PAGES.some((page) => page === v
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
 
 /** Returns the data on the screen: the copy held while paused, otherwise the live state. */
-export const shown = (state: AppState): Shown => state.held ?? state;
+export const displayedData = (state: AppState): DisplayedData => state.pausedData ?? state;
 
 export const isOneHost = ({ inventory, mode }: Pick<AppState, 'inventory' | 'mode'>): boolean =>
   inventory.nodes.length === 1 && !mode.isFleet;

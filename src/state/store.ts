@@ -1,10 +1,10 @@
 /** Creates the store: events go in, effects come out. No React, no clock, no I/O. */
 
 import { createStore } from 'zustand/vanilla';
+import { evaluateCluster } from '../diagnose/evaluate.ts';
 import { withFleet } from '../diagnose/fleet/headline.ts';
-import { judge } from '../diagnose/judge.ts';
 import { emptyFacts } from '../facts/fold-facts.ts';
-import { readable } from '../facts/readable.ts';
+import { isolateUnreadable } from '../facts/unreadable-observations.ts';
 import type { Observation } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import type { Effect } from './effects.ts';
@@ -19,7 +19,7 @@ export const initialState = (init: AppInit): AppState => {
   const { topology, inventory, options, nowMs } = init;
   const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, nowMs);
   const fleet = init.mode.isFleet ? {} : undefined;
-  const cluster = judge({ topology, inventory, facts, options, nowMs });
+  const cluster = evaluateCluster({ topology, inventory, facts, options, nowMs });
   return {
     ...init,
     facts,
@@ -31,14 +31,14 @@ export const initialState = (init: AppInit): AppState => {
     logSessions: 0,
     unitLists: new Map(),
     config: undefined,
-    held: undefined,
-    later: [],
-    laterActs: [],
+    pausedData: undefined,
+    laterEvents: [],
+    laterActions: [],
     journals: [],
-    earlier: undefined,
-    earlierActs: [],
-    manualActs: [],
-    now: undefined,
+    earlierIncident: undefined,
+    earlierActions: [],
+    manualActions: [],
+    liveStatus: undefined,
     ui: {
       stack: [frameOf(isOneHost(init) && inventory.nodes[0]?.ssh !== undefined ? 'units' : 'tree')],
       remembered: new Map(),
@@ -53,8 +53,8 @@ export const initialState = (init: AppInit): AppState => {
       dialog: undefined,
       palette: undefined,
       notice: undefined,
-      noted: new Set(),
-      away: false,
+      acknowledged: new Set(),
+      isTerminalHandedOver: false,
       ignored: undefined,
       isMoving: false,
       bodyRows: 16,
@@ -99,7 +99,7 @@ export const createStoreFrom = (initial: AppState): AppStore => {
 
 /**
  * Dispatches the observations, or a `tick` if there are none. If the reducer throws, the observations are filtered with
- * `readable` and a notice is shown. Returns the observations that were applied. Rethrows a subscriber's error.
+ * `isolateUnreadable` and a notice is shown. Returns the observations that were applied. Rethrows a subscriber's error.
  */
 export const dispatchObserved = (
   store: AppStore,
@@ -116,7 +116,7 @@ export const dispatchObserved = (
     // The state has changed, so the error came from a subscriber and not from the observations.
     if (store.getState() !== stateBefore) throw error;
   }
-  const { observations, faults } = readable(batch, (subset) => reduce(stateBefore, eventOf(subset)));
+  const { observations, faults } = isolateUnreadable(batch, (subset) => reduce(stateBefore, eventOf(subset)));
   store.dispatch(eventOf(observations));
   for (const text of new Set(faults)) store.dispatch({ kind: 'notice', text, tone: 'bad' });
   return observations;

@@ -3,9 +3,9 @@
 import type { ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { type ResourceRef, refOf } from '../model/resource-ref.ts';
+import { parseResourceRef, type ResourceRef } from '../model/resource-ref.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
-import { serviceAt } from '../model/topology/same-unit.ts';
+import { serviceAt } from '../model/topology/shared-unit-names.ts';
 import { placedTargets } from '../model/topology/targets.ts';
 import type { UnitName } from '../model/topology.ts';
 import { type AppState, type ResourceId, topFrame } from './state.ts';
@@ -16,7 +16,7 @@ export const nodeRowId = (node: NodeName): ResourceId => subjectOf({ kind: 'node
 
 /** The instance, step or node that a row id names; undefined for rows that cover several. */
 export const targetOf = (id: ResourceId | undefined): ActionTarget | undefined => {
-  const ref = refOf(id);
+  const ref = parseResourceRef(id);
   return ref?.kind === 'instance' || ref?.kind === 'step' || ref?.kind === 'node' ? ref : undefined;
 };
 
@@ -46,6 +46,6 @@ export const unitSubject = (
 export const nodesOfOpenPage = (state: AppState): readonly NodeName[] => {
   const { view, subject } = topFrame(state.ui);
   const targets =
-    view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, refOf(subject)) : [];
+    view === 'detail' && state.mode.source !== 'past' ? targetsBelow(state, parseResourceRef(subject)) : [];
   return targets.flatMap(({ kind, node }) => (kind === 'step' ? [] : node));
 };

@@ -1,7 +1,7 @@
 /** Edits the text of whichever input is open: a confirmation, a command line, the palette, a log's search, or the filter. */
 
 import { withCommandLine } from './ad-hoc.ts';
-import { editDialog, UNSEEN } from './dialog.ts';
+import { editDialog, INVISIBLE_CHARACTERS } from './dialog.ts';
 import { withLogs } from './logs/reduce.ts';
 import { withUi } from './outcome.ts';
 import type { AppState } from './state.ts';
@@ -19,14 +19,17 @@ export const editText = (state: AppState, edit: (text: string) => string): AppSt
   const { dialog, filter, palette, commandLine } = state.ui;
   if (dialog !== undefined) return withUi(state, { dialog: editDialog(dialog, edit) });
   if (commandLine !== undefined)
-    return withCommandLine(state, { ...commandLine, text: edit(commandLine.text).replace(UNSEEN, '') });
+    return withCommandLine(state, {
+      ...commandLine,
+      text: edit(commandLine.text).replace(INVISIBLE_CHARACTERS, ''),
+    });
   if (palette !== undefined) {
-    const text = edit(palette.text).replace(UNSEEN, '');
-    return withUi(state, { palette: { text, at: undefined }, notice: undefined });
+    const text = edit(palette.text).replace(INVISIBLE_CHARACTERS, '');
+    return withUi(state, { palette: { text, selectedId: undefined }, notice: undefined });
   }
   const search = state.logs?.search;
   if (search?.typing)
-    return withLogs(state, { search: { ...search, text: edit(search.text) }, found: undefined });
+    return withLogs(state, { search: { ...search, text: edit(search.text) }, matchSeq: undefined });
   if (!filter.editing) return state;
   return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
 };

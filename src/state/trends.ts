@@ -2,9 +2,9 @@
 
 import { trafficByService } from '../diagnose/signals/requests.ts';
 import type { ServiceName } from '../model/topology.ts';
-import { hostFigures, instanceFiguresOf, measuredFigures, pathFigures, together } from './figures.ts';
+import { aggregateFigures, hostFigures, instanceFiguresOf, measuredFigures, pathFigures } from './figures.ts';
 import type { Trends } from './state.ts';
-import { type AppState, type Figures, type ResourceId, type Samples, shown } from './state.ts';
+import { type AppState, displayedData, type Figures, type ResourceId, type Samples } from './state.ts';
 
 /** The sampling interval, which equals the refresh interval of a node's figures. */
 export const SAMPLE_MS = 10_000;
@@ -21,12 +21,12 @@ const takeSample = (state: AppState): ReadonlyMap<ResourceId, Figures> => {
   const figures = instanceFiguresOf(state);
   const sample = new Map<ResourceId, Figures>();
   for (const [name, { instances }] of cluster.services)
-    sample.set(`service:${name}`, together(instances.flatMap((id) => figures.get(id) ?? [])));
+    sample.set(`service:${name}`, aggregateFigures(instances.flatMap((id) => figures.get(id) ?? [])));
   for (const name of cluster.nodes.keys()) sample.set(`node:${name}`, hostFigures(state, name));
   for (const [service, traffic] of trafficByService(cluster)) {
     const pathsOfAllInstances = traffic.flatMap(({ paths = [] }) => paths);
     for (const [path, pathTraffic] of Map.groupBy(pathsOfAllInstances, ({ path }) => path))
-      sample.set(pathTrendId(service, path), together(pathTraffic.map(pathFigures)));
+      sample.set(pathTrendId(service, path), aggregateFigures(pathTraffic.map(pathFigures)));
   }
   return sample;
 };
@@ -56,7 +56,7 @@ export const withTrends = (state: AppState): AppState => {
   if (slot === trends.slot && slot !== 0) return state;
   // A clock that steps back a little must not erase the curves.
   if (slot < trends.slot && slot > trends.slot - SAMPLES_PER_REDRAW) return state;
-  const liveState = { ...state, held: undefined };
+  const liveState = { ...state, pausedData: undefined };
   const samples = [...samplesBefore(trends, slot), takeSample(liveState)].slice(-SAMPLES_KEPT);
   const isSameMinute = Math.floor(slot / SAMPLES_PER_REDRAW) === Math.floor(trends.slot / SAMPLES_PER_REDRAW);
   const skipsRedraw = cluster.verdict === 'ok' && isSameMinute && slot >= SAMPLES_PER_REDRAW;
@@ -71,8 +71,8 @@ export const withTrends = (state: AppState): AppState => {
   };
 };
 
-export const drawnSamples = (state: AppState): Samples | undefined => shown(state).trends?.drawn;
+export const drawnSamples = (state: AppState): Samples | undefined => displayedData(state).trends?.drawn;
 
 /** Returns the combined usage of these services or nodes, oldest first. */
 export const trendOf = (samples: Samples | undefined, ids: readonly ResourceId[]): readonly Figures[] =>
-  (samples ?? []).map((sample) => together(ids.flatMap((id) => sample?.get(id) ?? [])));
+  (samples ?? []).map((sample) => aggregateFigures(ids.flatMap((id) => sample?.get(id) ?? [])));

@@ -5,13 +5,13 @@
 
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { RolloutRequest } from '../model/rollout.ts';
-import { plural } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
+import { customCommandByKey } from './custom-commands.ts';
 import type { KeyRow } from './keys/binding.ts';
-import { ownOf } from './own-commands.ts';
 import { selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
 import { targetOf } from './subjects.ts';
-import { siblingsRefusal, type UnitRow, watchedAs } from './units.ts';
+import { siblingsRefusal, type UnitRow, watchedSubjectIds } from './unit-rows.ts';
 
 /** These commands work on an unwatched unit, because looking at a unit must not change any verdict. */
 export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file', 'differences'];
@@ -19,7 +19,7 @@ export const READING_COMMANDS: readonly string[] = ['open', 'logs', 'unit-file',
 const NODE_COMMANDS: readonly string[] = ['run-command', 'reboot', 'shell'];
 
 const needsOnlyNodes = (state: AppState, command: string): boolean =>
-  NODE_COMMANDS.includes(command) || ownOf(state, command)?.services.length === 0;
+  NODE_COMMANDS.includes(command) || customCommandByKey(state, command)?.services.length === 0;
 
 /** True for keys that act on a service. A key that also works in the impact view acts on the whole cluster. */
 const needsService = (state: AppState, { command, scopes }: KeyRow): boolean =>
@@ -38,16 +38,16 @@ const timerJobRow = (state: AppState): UnitRow | undefined => {
 };
 
 /** The request that runs the job of the selected timer now, on the nodes of its row; undefined for other rows. */
-export const jobRequest = (state: AppState): RolloutRequest | undefined => {
+export const timerJobRequest = (state: AppState): RolloutRequest | undefined => {
   const row = timerJobRow(state);
   if (row === undefined) return undefined;
-  const targets = watchedAs(state, row).flatMap((id) => targetOf(id) ?? []);
+  const targets = watchedSubjectIds(state, row).flatMap((id) => targetOf(id) ?? []);
   const name = `${unitLabel(row.listed.unit)} on ${plural(targets.length, 'node')}`;
   return { verb: 'rerun', targets, name, batch: 1 };
 };
 
 /** True if the job of the selected timer can be run alone, or else why not; undefined for other rows. */
-export const mayRunJob = (state: AppState): true | string | undefined => {
+export const mayRunTimerJob = (state: AppState): true | string | undefined => {
   const row = timerJobRow(state);
   return row && (siblingsRefusal(state, row) ?? true);
 };
@@ -56,5 +56,5 @@ export const mayRunJob = (state: AppState): true | string | undefined => {
 export const unitToWatch = (state: AppState, binding: KeyRow): UnitRow | undefined => {
   if (!needsService(state, binding)) return undefined;
   const row = (binding.command === 'act' && timerJobRow(state)) || selectedUnit(state);
-  return row !== undefined && watchedAs(state, row).includes(undefined) ? row : undefined;
+  return row !== undefined && watchedSubjectIds(state, row).includes(undefined) ? row : undefined;
 };

@@ -3,21 +3,21 @@
  * on an unwatched unit is therefore planned on a copy of the state in which that unit is watched. Pure.
  */
 
-import { judge } from '../diagnose/judge.ts';
-import { observe } from '../facts/fold-facts.ts';
+import { evaluateCluster } from '../diagnose/evaluate.ts';
+import { applyObservations } from '../facts/fold-facts.ts';
 import type { ActionTarget } from '../model/action.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
 import type { Inventory } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
 import type { Observation } from '../model/observation.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
-import { unitIn } from '../model/unit.ts';
+import { unitIn } from '../model/unit-state.ts';
 import { oncePerState } from './derived.ts';
 import type { AppState, UnitPreview } from './state.ts';
 
 /** A snapshot of the preview only adds units, so that the plan keeps following the watched ones. */
 const withObservation = (facts: ClusterFacts, observation: Observation): ClusterFacts => {
-  if (observation.kind !== 'units') return observe(facts, [observation]);
+  if (observation.kind !== 'units') return applyObservations(facts, [observation]);
   const { node, snapshot } = observation;
   const liveSnapshot = facts.units.get(node) ?? snapshot;
   const addedUnits = snapshot.units.filter(({ unit }) => unitIn(liveSnapshot, unit) === undefined);
@@ -33,8 +33,8 @@ export const previewState = oncePerState((state): AppState => {
   const { topology, inventory, observations } = state.unitPreview;
   const { options, nowMs, cluster: previous } = state;
   const facts = observations.reduce(withObservation, state.facts);
-  const cluster = judge({ topology, inventory, facts, options, nowMs, previous });
-  return { ...state, topology, inventory, facts, cluster, held: undefined };
+  const cluster = evaluateCluster({ topology, inventory, facts, options, nowMs, previous });
+  return { ...state, topology, inventory, facts, cluster, pausedData: undefined };
 });
 
 const hasInstance = (inventory: Inventory, target: ActionTarget): boolean =>

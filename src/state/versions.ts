@@ -2,15 +2,15 @@
 
 import type { InstanceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { plural } from '../model/text/durations.ts';
+import { plural } from '../model/text/phrases.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
-import { isUp } from '../model/unit.ts';
+import { isUp } from '../model/unit-state.ts';
 import type { UnitVersion } from '../model/versions.ts';
 import { upstreamVersion } from '../model/versions.ts';
 import type { AppState } from './state.ts';
-import { shown } from './state.ts';
+import { displayedData } from './state.ts';
 
 export const NEEDS_RESTART = 'needs a restart';
 export const NEEDS_REBOOT = 'needs a reboot';
@@ -20,7 +20,7 @@ export const unitVersionsOf = (state: AppState, { service, node }: InstanceState
   const nodeVersions = state.versions?.get(node)?.units;
   const spec = nodeVersions && serviceByName(state.topology, service);
   if (!nodeVersions || !spec) return [];
-  return unitsOf(spec, shown(state).facts.units.get(node)).flatMap((unit) => {
+  return unitsOf(spec, displayedData(state).facts.units.get(node)).flatMap((unit) => {
     const version = nodeVersions.find((one) => one.unit === unit.unit);
     if (version === undefined) return [];
     return version.invocation === unit.invocation && isUp(unit) ? version : { ...version, changed: [] };
@@ -33,7 +33,7 @@ export const needsRestart = (state: AppState, instance: InstanceState): boolean 
 /** Why the node needs a reboot; undefined if nothing shows that, or if it has booted since the reading. */
 export const rebootReasonOf = (state: AppState, node: NodeName): string | undefined => {
   const { bootId, rebootReason } = state.versions?.get(node) ?? {};
-  return bootId === shown(state).facts.units.get(node)?.bootId ? rebootReason : undefined;
+  return bootId === displayedData(state).facts.units.get(node)?.bootId ? rebootReason : undefined;
 };
 
 /** A unit may run a program such as podman or gunicorn, whose version is not that of the service. */

@@ -5,8 +5,8 @@ import type { Tone } from '../hooks/screen/theme.ts';
 import { useAppState } from '../hooks/use-store.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
+import { groupsOf } from '../model/collections.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { groupsOf } from '../model/pick.ts';
 import { formatLatency } from '../model/text/durations.ts';
 import { HOST_FIGURES } from '../state/figures.ts';
 import { trendIdsOf } from '../state/pane/tabs.ts';
@@ -17,14 +17,14 @@ import type { ScopeProps } from './pane/fitted-table.tsx';
 import { Row, Stack } from './parts/boxes.tsx';
 import { Label } from './parts/text.tsx';
 import { curve, onTimeAxis, peakOf, type Series, serviceSeries, timeAxisText } from './sparkline.ts';
-import { CURVED, UNIT_COLUMNS } from './tree/columns.ts';
+import { GRAPHED_FIGURES, UNIT_COLUMNS } from './tree/columns.ts';
 
 type Chart = Series & { readonly name: string; readonly text: (value: number) => string };
 
 const hasValues = ({ values }: Series): boolean => peakOf(values) !== undefined;
 
 const serviceCharts = (trend: readonly Figures[]): readonly Chart[] =>
-  CURVED.map((name) => ({
+  GRAPHED_FIGURES.map((name) => ({
     name,
     text: name === 'latency' ? formatLatency : UNIT_COLUMNS[name].text,
     ...serviceSeries(trend, name),

@@ -10,7 +10,7 @@ import { clip } from './text.ts';
 import { CURVE_COLUMNS, type TreeColumns, UNIT_COLUMNS } from './tree/columns.ts';
 
 /** A share of failed requests from which the figure is red. */
-export const NOTABLE_ERRORS = 0.05;
+export const NOTABLE_ERROR_SHARE = 0.05;
 const TITLES: Partial<Record<keyof Figures, string>> = { uptime: 'UPTIME', requests: 'REQ/S' };
 
 type TitleProps = SpanProps & { readonly name: keyof Figures; readonly sort?: Figure };
@@ -46,7 +46,7 @@ export const FigureCells = ({
     const curveFigure = figuresWithCurve.find((one) => one === name);
     const value = values?.[name];
     const normalTone = sort === undefined || sort === name ? 'plain' : 'faint';
-    const hasErrors = name === 'errors' && (value ?? 0) >= NOTABLE_ERRORS;
+    const hasErrors = name === 'errors' && (value ?? 0) >= NOTABLE_ERROR_SHARE;
     return (
       <Fragment key={name}>
         {values ? (

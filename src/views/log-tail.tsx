@@ -5,12 +5,12 @@ import { useViewport } from '../hooks/use-viewport.ts';
 import { briefText } from '../logs/text.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';
-import { refOf } from '../model/resource-ref.ts';
+import { parseResourceRef } from '../model/resource-ref.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import { condensedLog, instanceLog, journalOf, LOG_NODES_MAX, logOwnersIn } from '../state/pane/log.ts';
 import { nodesIn } from '../state/pane/scope.ts';
 import { Note } from './detail/fields.tsx';
-import { type LogNote, logSkewMs, logTime, logTone } from './log-words.ts';
+import { type LogNote, logSkewMs, logTime, logTone } from './log-format.ts';
 import type { ScopeProps } from './pane/fitted-table.tsx';
 import { Row, Stack } from './parts/boxes.tsx';
 import { type Columns, StaticTable } from './parts/data-table.tsx';
@@ -31,9 +31,9 @@ export const MissingLog = ({ node }: { readonly node: NodeName }) => {
 };
 
 /** A note on a node's log, such as that its clock is off. */
-export const LogRemark = ({ about, words, tone }: LogNote) => (
-  <Field label={about} labelWidth={width(about) + 2} labelTone="strong" tone={tone}>
-    {words}
+export const LogNoteField = ({ subject, message, tone }: LogNote) => (
+  <Field label={subject} labelWidth={width(subject) + 2} labelTone="strong" tone={tone}>
+    {message}
   </Field>
 );
 
@@ -77,7 +77,9 @@ export const LogTail = ({ scope }: ScopeProps) => {
   const instances = logOwnersIn(state, scope);
   const { rows } = useViewport();
   const hasHint =
-    rows >= HINT_FROM_ROWS && state.mode.source !== 'past' && refOf(scope.subject)?.kind !== 'level';
+    rows >= HINT_FROM_ROWS &&
+    state.mode.source !== 'past' &&
+    parseResourceRef(scope.subject)?.kind !== 'level';
   const lineCount = rows - Number(hasHint);
   const nodeLimitText =
     nodesIn(scope.instances).length > LOG_NODES_MAX ? `more than ${LOG_NODES_MAX} nodes, ` : '';

@@ -4,7 +4,7 @@ import { type PropsWithChildren, useMemo } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
-import { drawnStores } from '../state/still.ts';
+import { createRenderStores } from '../state/should-render.ts';
 import type { StateStore } from '../state/store.ts';
 import { DrawErrorContext, type OnDrawError } from './parts/error-boundary.tsx';
 
@@ -15,7 +15,7 @@ type Props = PropsWithChildren<{
 }>;
 
 export const Providers = ({ store, theme, onDrawError, children }: Props) => (
-  <StoreContext value={useMemo(() => drawnStores(store), [store])}>
+  <StoreContext value={useMemo(() => createRenderStores(store), [store])}>
     <ThemeContext value={theme}>
       <DrawErrorContext value={onDrawError}>{children}</DrawErrorContext>
     </ThemeContext>

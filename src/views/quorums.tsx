@@ -13,14 +13,14 @@ import { Cell, Label, Span } from './parts/text.tsx';
 /** A quorum with more members than this shows only its vote count, without marks. */
 const MARKED_MEMBERS = 7;
 
-const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumState) => {
+const Quorum = ({ service, members, votes, expected, needed, status }: QuorumState) => {
   const cluster = useCluster();
   const voters = new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
   // A Prometheus gives only the number of votes.
   const areVotersKnown = voters.size >= votes;
   const { glyph } = useTheme();
   const forming = votes >= needed ? 'no leader yet' : 'no quorum yet';
-  const note = { held: '', lost: 'no quorum', forming, unknown: 'quorum unknown' }[standing];
+  const note = { held: '', lost: 'no quorum', forming, unknown: 'quorum unknown' }[status];
   const marks = (members.length > MARKED_MEMBERS ? [] : members).map((node) => {
     const verdict = cluster.instances.get(instanceId(service, node))?.verdict ?? 'unknown';
     // The marks must agree with the count: a member that is starting may already vote.
@@ -33,7 +33,7 @@ const Quorum = ({ service, members, votes, expected, needed, standing }: QuorumS
       <Cell>{service}</Cell>
       {marks.length > 0 && <Cell>{marks}</Cell>}
       <Cell>{`${votes} of ${expected} votes`}</Cell>
-      {note && <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>}
+      {note && <Label tone={status === 'lost' ? 'down' : 'faint'}>{note}</Label>}
     </Box>
   );
 };

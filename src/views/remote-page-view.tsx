@@ -2,7 +2,7 @@
 
 import type { Tone } from '../hooks/screen/theme.ts';
 import { useSelector } from '../hooks/use-store.ts';
-import type { ReadLine, RemotePageKind } from '../model/remote-page.ts';
+import type { RemotePageKind, RemotePageLine } from '../model/remote-page.ts';
 import { Page } from './parts/page.tsx';
 import { Label, Paragraph } from './parts/text.tsx';
 
@@ -13,7 +13,7 @@ const TITLES: Readonly<Record<RemotePageKind, string>> = {
   output: 'Output of',
 };
 
-const TONES: Readonly<Record<NonNullable<ReadLine['as']>, Tone>> = {
+const TONES: Readonly<Record<NonNullable<RemotePageLine['as']>, Tone>> = {
   heading: 'strong',
   note: 'faint',
   added: 'ok',

@@ -2,16 +2,16 @@
 
 import type { Size } from '../hooks/screen/layout.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
-import type { Sample } from '../model/cluster.ts';
+import type { CheckSample } from '../model/cluster-schema.ts';
 import type { Figures } from '../state/state.ts';
 import { SAMPLE_MS } from '../state/trends.ts';
-import type { CURVED } from './tree/columns.ts';
+import type { GRAPHED_FIGURES } from './tree/columns.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
 const MIN_SCALE_MS = 20;
 
 /** The last `columns` polls, oldest first, padded on the left so that the newest is always at the right edge. */
-export const sparkline = (history: readonly Sample[], columns: number, theme: Theme): string => {
+export const sparkline = (history: readonly CheckSample[], columns: number, theme: Theme): string => {
   const recentPolls = history.slice(-Math.max(0, columns));
   const top = Math.max(
     MIN_SCALE_MS,
@@ -58,7 +58,7 @@ const HEADROOM = 1.2;
 const MEMORY_HEADROOM = 1.4;
 
 /** Scales a figure so that an idle service does not look busy, and a steady one does not seem to be at a limit. */
-export const serviceSeries = (trend: readonly Figures[], name: (typeof CURVED)[number]): Series => {
+export const serviceSeries = (trend: readonly Figures[], name: (typeof GRAPHED_FIGURES)[number]): Series => {
   const values = trend.map((figures) => figures[name]);
   const peak = peakOf(values) ?? 0;
   const scaleTops = {

@@ -6,13 +6,13 @@ export const BACKGROUND = '#14161b';
 export const FOREGROUND = '#d6d8de';
 
 /** Text of one style. */
-export type Run = {
+export type TextRun = {
   readonly text: string;
   /** How many columns of the screen it takes. */
   readonly columns: number;
   /** `#rrggbb` */
   readonly fill: string;
-  readonly back?: string;
+  readonly background?: string;
   readonly isBold?: boolean;
 };
 
@@ -23,7 +23,11 @@ export const escapeMarkup = (text: string): string =>
   text.replace(/[&<>"]/gu, (character) => ENTITIES[character] ?? '');
 
 /** `textLength` keeps the columns aligned, whatever font there is. */
-const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: number): string => {
+const runSvg = (
+  { text, columns, fill, background: back, isBold }: TextRun,
+  column: number,
+  y: number,
+): string => {
   const xOf = (cells: number): string => (MARGIN + cells * CELL.width).toFixed(1);
   const lengthOf = (cells: number): string => (cells * CELL.width).toFixed(1);
   const background =
@@ -43,7 +47,7 @@ const runSvg = ({ text, columns, fill, back, isBold }: Run, column: number, y: n
   return `${background}<text x="${xOf(column + leadingBlanks)}" y="${y + CELL.baseline}" textLength="${lengthOf(columns - blanks)}"${style}>${escapeMarkup(trimmed)}</text>`;
 };
 
-const lineSvg = (line: readonly Run[], row: number): string => {
+const lineSvg = (line: readonly TextRun[], row: number): string => {
   let column = 0;
   return line
     .map((run) => {
@@ -55,7 +59,7 @@ const lineSvg = (line: readonly Run[], row: number): string => {
 };
 
 /** Returns an SVG document, which can also be embedded in HTML. It is `aria-hidden`, so screen readers skip it. */
-export const toSvg = (lines: readonly (readonly Run[])[]): string => {
+export const toSvg = (lines: readonly (readonly TextRun[])[]): string => {
   const columns = Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0)));
   const width = Math.round(columns * CELL.width + 2 * MARGIN);
   const height = lines.length * CELL.height + 2 * MARGIN;

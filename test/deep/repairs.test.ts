@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { planAction } from '../../src/act/plan/plan.ts';
 import { actionsFor, plannedSteps } from '../../src/act/plan/steps.ts';
 import { concurrentLeadersOf } from '../../src/diagnose/health/split.ts';
-import { loneLeader, saferThan } from '../../src/diagnose/steps/alternatives.ts';
+import { loneLeader, saferActionText } from '../../src/diagnose/steps/alternatives.ts';
 import type { NextStep } from '../../src/diagnose/steps/proposal.ts';
 import type { Plan } from '../../src/model/action.ts';
 import { restartStep } from '../helpers/screen-text.ts';
@@ -36,7 +36,7 @@ describe.each(SITUATIONS.filter(isMendable))('$name', ({ nodes, scenario, happen
         // As the fix does, this also reruns a unit that systemd keeps restarting.
         const [action] = actionsFor(incident.state(), step);
         const plan = planOf(incident, { ...step, action });
-        if (step.id === first?.id) expect(plan?.refusals, step.words).toEqual([]);
+        if (step.id === first?.id) expect(plan?.refusals, step.message).toEqual([]);
         if (plan === undefined || plan.refusals.length > 0) continue;
         for (const command of plan.commands) incident.run(step.nodes[0] ?? '', command);
         incident.wait(SETTLED_S);
@@ -54,19 +54,19 @@ test('two leaders need a search for the network fault first, and a restart only 
   split.happens(incident);
   const [cut, restart, ...others] = stepsOf(incident);
   expect(cut).toMatchObject({
-    words: expect.stringMatching(/^find the network fault between node01 and node0[23]$/u),
+    message: expect.stringMatching(/^find the network fault between node01 and node0[23]$/u),
     why: 'changes on one side may be lost',
   });
   expect(cut).not.toHaveProperty('action');
   expect(restart).toMatchObject({
-    words: restartStep('chainfire', 'node01'),
+    message: restartStep('chainfire', 'node01'),
     why: 'this leader has the smallest group',
     lastResort: true,
   });
   expect(others).toEqual([]);
   // The restart key proposes the same leader. Both ask for the service's name, not for a plain yes.
   const plan = restart && planOf(incident, restart);
-  expect(plan).toMatchObject({ risk: { kind: 'split' }, typed: 'chainfire' });
+  expect(plan).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
   const { cluster } = incident.known();
   expect(loneLeader('chainfire', cluster)?.node).toBe('node01');
   const [one, other] = concurrentLeadersOf(cluster.services.get('chainfire') ?? {});
@@ -75,8 +75,8 @@ test('two leaders need a search for the network fault first, and a restart only 
       ...(restart as NextStep),
       action: { verb: 'restart', target: { kind: 'instance', service: 'chainfire', node } },
     });
-    expect(any).toMatchObject({ risk: { kind: 'split' }, typed: 'chainfire' });
-    expect(any && saferThan(any, cluster)).toBe(
+    expect(any).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
+    expect(any && saferActionText(any, cluster)).toBe(
       `find the network fault between ${one} and ${other} first: changes on one side may be lost`,
     );
   }

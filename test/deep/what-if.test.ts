@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../src/demo/sim/world.ts';
-import type { Stop, WhatIf } from '../../src/diagnose/what-if/model.ts';
+import type { Stop, WhatIf } from '../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../src/diagnose/what-if/what-if.ts';
 import type { ClusterHealth } from '../../src/model/cluster.ts';
 import type { NodeName } from '../../src/model/inventory.ts';
@@ -45,7 +45,7 @@ const verdictsOf = (cluster: ClusterHealth, except: string | undefined): string[
 
 const quorumsOf = (cluster: ClusterHealth): string[] =>
   [...cluster.services.values()].flatMap(({ name, quorum }) =>
-    quorum === undefined ? [] : [`${name} ${quorum.standing} ${quorum.votes}/${quorum.expected}`],
+    quorum === undefined ? [] : [`${name} ${quorum.status} ${quorum.votes}/${quorum.expected}`],
   );
 
 const capabilitiesOf = (cluster: ClusterHealth): string[] =>

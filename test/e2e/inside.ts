@@ -2,7 +2,7 @@
 
 import { homedir } from 'node:os';
 import { Readable, Writable } from 'node:stream';
-import { runArgs } from '../../src/commands/run-words.ts';
+import { runArgs } from '../../src/commands/run-args.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { newStateHome } from '../helpers/state-home.ts';
 import type { ProgramEnd } from './demo-cluster.ts';
@@ -30,7 +30,8 @@ export const runInside = async (
   words: readonly string[],
   { cwd = repository, env = {} }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
 ): Promise<ProgramEnd> => {
-  const [out, err] = [sink(), sink()];
+  const out = sink();
+  const err = sink();
   const environment = {
     ...{
       env: { ...process.env, XDG_STATE_HOME: newStateHome(), PLASMATOP_TEST_NO_STRETCH: '1', ...env },
@@ -48,8 +49,8 @@ export const runInside = async (
       clock: systemClock,
       random: Math.random,
       stopped: AbortSignal.timeout(LONGEST_MS),
-      takeCrashes: () => {},
-      takeInterrupts: () => {},
+      setCrashHandler: () => {},
+      setInterruptHandler: () => {},
     }),
   });
   return { exitCode, stdout: out.text(), stderr: err.text() };

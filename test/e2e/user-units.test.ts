@@ -30,7 +30,8 @@ esac
 
 const startAccount = async (): Promise<{ readonly env: NodeJS.ProcessEnv; readonly sshConfig: string }> => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-user-'));
-  const [runtime, config] = [join(directory, 'run'), join(directory, '.config')];
+  const runtime = join(directory, 'run');
+  const config = join(directory, '.config');
   mkdirSync(runtime, { mode: 0o700 });
   mkdirSync(join(config, 'systemd/user'), { recursive: true });
   writeFileSync(

@@ -5,7 +5,7 @@ import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
 import type { FeedName, Observation } from '../../src/model/observation.ts';
 import type { RolloutStep } from '../../src/model/rollout.ts';
 import { expectedTargets } from '../../src/model/topology/graph.ts';
-import { presentOf } from '../../src/state/past.ts';
+import { liveStatusOf } from '../../src/state/past.ts';
 import type { Mode } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { openScreen } from '../helpers/frame.tsx';
@@ -34,11 +34,11 @@ export const withActions = (store: AppStore): void => {
   const plan = askedPlan(store);
   store.dispatch({ kind: 'command', command: 'cancel' });
   store.dispatch({ kind: 'command', command: 'view-tree' });
-  for (const [index, [change, words]] of ended.entries()) {
+  for (const [index, [change, message]] of ended.entries()) {
     const startedAtMs = NOW_MS - 96_000 + index * 36_000;
     store.dispatch({
       kind: 'action',
-      action: { id: String(index), plan, phase: 'running', startedAtMs, words, ...change },
+      action: { id: String(index), plan, phase: 'running', startedAtMs, message, ...change },
     });
   }
 };
@@ -48,11 +48,12 @@ export const PAST = { readOnly: true, source: 'past' } as const;
 /** Shows the moment when the quorum was lost, from a console whose cluster has lost a node by now. */
 export const inThePast = (store: AppStore): void => {
   const state = store.getState();
-  const [later, events] = [state.events.slice(0, 8), state.events.slice(8)];
+  const later = state.events.slice(0, 8);
+  const events = state.events.slice(8);
   const nowMs = events[0]?.atMs ?? NOW_MS;
   store.dispatch({ kind: 'moment', moment: { ...state, events, nowMs }, isHeld: true });
-  store.dispatch({ kind: 'later', events: later, acts: [] });
-  store.dispatch({ kind: 'loaded', data: { now: presentOf(sampleStore('node-lost').getState()) } });
+  store.dispatch({ kind: 'later', events: later, operatorActions: [] });
+  store.dispatch({ kind: 'loaded', data: { liveStatus: liveStatusOf(sampleStore('node-lost').getState()) } });
 };
 
 /** Adds a rolling restart: one step has ended, one is not healthy yet, and the leader's step comes last. */
@@ -66,14 +67,14 @@ export const withRollout = (store: AppStore): void => {
     cluster,
     sudo: true,
   });
-  const words = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
+  const message = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
   const steps = plan.steps.map((step, index): RolloutStep => {
     const startedAtMs = NOW_MS - 40_000 + index * 31_000;
     const action = {
       id: `s${index}`,
       plan: step.plan,
       startedAtMs,
-      words: words[index] ?? '',
+      message: message[index] ?? '',
     };
     if (index === 0) {
       return {
@@ -87,7 +88,7 @@ export const withRollout = (store: AppStore): void => {
     return { ...step, state: 'running', action: { ...action, part, phase: 'watching' } };
   });
   const rollout = { id: 'o1', plan, steps, startedAtMs: NOW_MS - 41_000 } as const;
-  store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'running', words: '' } });
+  store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'running', message: '' } });
 };
 
 /** Adds one action in the state that `change` gives. */
@@ -105,7 +106,7 @@ export const withJob =
       plan,
       phase: 'running',
       startedAtMs: NOW_MS - 7000,
-      words: '',
+      message: '',
       ...change,
     };
     store.dispatch({ kind: 'action', action });
@@ -139,7 +140,7 @@ export const withoutFeeds = (store: AppStore): void => {
     kind: 'observed',
     observations: [
       failed('bus', 'systemd-stdio-bridge is not there', 'install systemd, or poll only'),
-      { kind: 'blindSpots', node: 'node01', answer: [spot] },
+      { kind: 'blindSpots', node: 'node01', response: [spot] },
       { kind: 'log', node: 'node01', lines: [], dropped: 1234 },
     ],
     nowMs: NOW_MS,

@@ -317,7 +317,7 @@ testShots([
       phase: 'done',
       outcome: 'not-healthy',
       endedAtMs: NOW_MS,
-      words:
+      message:
         'restarted, but not healthy after 30 s: 503 no leader, term 7; still stopped: flaredb, iam and iam-initial-setup',
     }),
     hasSnapshot: true,

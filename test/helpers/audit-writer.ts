@@ -21,7 +21,7 @@ for (let number = 0; number < Number(count); number += 1) {
     commands: [['systemctl', 'restart', '--', 'chainfire.service']],
     commandLines: [],
     quorum: [],
-    takesAlong: [],
+    propagatesTo: [],
     starts: [],
     expectedMs: 0,
     before: {},

@@ -7,8 +7,8 @@ import type { CheckTarget } from '../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../src/model/observation.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { expectedTargets, watchedUnits } from '../../src/model/topology/graph.ts';
-import { journalctl } from '../../src/observe/systemd/journal.ts';
-import { createJournalIntake } from '../../src/observe/systemd/journal-intake.ts';
+import { createJournalIntake } from '../../src/observe/journal/journal-intake.ts';
+import { journalctl } from '../../src/observe/journal/journalctl.ts';
 import type { AppState } from '../../src/state/state.ts';
 import { type AppStore, createAppStore } from '../../src/state/store.ts';
 import { begin } from '../unit/demo/shells.ts';
@@ -53,11 +53,11 @@ export const answered = (world: World, target: CheckTarget, atMs: number): Probe
   const { service, node, spec } = target;
   const good = answerOk(target, atMs, 0);
   if (spec.kind !== 'https' || !spec.json) return good;
-  const { status, body } = world.answer(node, service, spec);
+  const { status, body } = world.response(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
-  const answer = { kind: 'http' as const, status, body, json };
-  if (spec.status.includes(status)) return { ...good, answer, ok: true };
-  return { ...failed(atMs, 'status', `${status} Service Unavailable`), answer };
+  const response = { kind: 'http' as const, status, body, json };
+  if (spec.status.includes(status)) return { ...good, response, ok: true };
+  return { ...failed(atMs, 'status', `${status} Service Unavailable`), response };
 };
 
 /** Watching begins at world time 0, unless the scenario's nodes are already up. */
@@ -113,7 +113,7 @@ export const watchBoot = ({
     const { entries, dropped } = journal.intake.drain();
     return [{ kind: 'log', node, lines: entries.map(({ line }) => line), dropped }];
   };
-  const links = new Set<string>();
+  const connections = new Set<string>();
   const snapshotOf = snapshotsOf(world);
   const look = (): void => {
     const atMs = wallMs(world.nowMs);
@@ -126,15 +126,15 @@ export const watchBoot = ({
       if (world.node(node.name)?.power !== 'up') continue;
       const snapshot = snapshotOf(node.name, watchedUnits(topology, node), atMs);
       observations.push({ kind: 'units', node: node.name, snapshot });
-      if (!links.has(node.name)) {
+      if (!connections.has(node.name)) {
         observations.push(
-          { kind: 'link', node: node.name, link: { state: 'up', sinceMs: atMs } },
-          { kind: 'logErrors', node: node.name, answer: { errors: [] } },
-          { kind: 'traffic', node: node.name, answer: [] },
+          { kind: 'connection', node: node.name, connection: { state: 'up', sinceMs: atMs } },
+          { kind: 'logErrors', node: node.name, response: { errors: [] } },
+          { kind: 'traffic', node: node.name, response: [] },
           { kind: 'feed', node: node.name, feed: 'journal', state: { state: 'live', sinceMs: atMs } },
         );
       }
-      links.add(node.name);
+      connections.add(node.name);
       observations.push(...logOf(node.name));
     }
     const before = store.getState();

@@ -1,14 +1,14 @@
 /** Runs one collector over a link, without a poller. */
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import type { Link } from '../../src/observe/ssh/types.ts';
-import type { Collector, CollectorRun } from '../../src/observe/systemd/collector.ts';
-import { shellOn } from '../../src/observe/systemd/shell.ts';
+import type { Collector, CollectorRun } from '../../src/observe/collect/collector.ts';
+import { shellOn } from '../../src/observe/collect/shell.ts';
+import type { SshConnection } from '../../src/observe/ssh/types.ts';
 
 /** Returns a function that runs the collector, which keeps its state between the calls. */
 export const collectorOn = <State, Answer>(
   collector: Collector<string, State, Answer>,
-  link: object,
+  connection: object,
   always: Partial<CollectorRun> = {},
 ) => {
   const state = collector.newState?.() as State;
@@ -17,7 +17,7 @@ export const collectorOn = <State, Answer>(
     topology: builtinTopology(),
     sudo: false,
     clock: systemClock,
-    shell: shellOn(link as Link, collector.limits),
+    shell: shellOn(connection as SshConnection, collector.limits),
     snapshot: { atMs: 0, units: [] },
     units: [],
     fileTallies: new Map(),

@@ -66,7 +66,8 @@ const lab = (light: Triple): Triple => {
 
 /** Delta E (1976) of two colours with this kind of sight: 2 is just visible, 100 is black against white. */
 export const distance = (one: string, other: string, sight: ColourVision): number => {
-  const [a, b] = [lab(seen(one, sight)), lab(seen(other, sight))];
+  const a = lab(seen(one, sight));
+  const b = lab(seen(other, sight));
   return Math.hypot(a[0] - b[0], a[1] - b[1], a[2] - b[2]);
 };
 

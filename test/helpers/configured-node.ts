@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
+import { shellOn } from '../../src/observe/collect/shell.ts';
 import { readServers } from '../../src/observe/servers/read-servers.ts';
-import type { Link } from '../../src/observe/ssh/types.ts';
-import { shellOn } from '../../src/observe/systemd/shell.ts';
+import type { SshConnection } from '../../src/observe/ssh/types.ts';
 import { toolOrSkip, toolPath } from './tool.ts';
 
 const AWKS = ['mawk', 'gawk', 'busybox'].filter((name) => toolOrSkip(name) === undefined);
@@ -61,7 +61,10 @@ export const configuredNode = (shown: string, files: Readonly<Record<string, str
       if (filter === undefined) expect(stderr).toBe('');
       return { ok: true, exitCode: status, stdout, stderr, truncated: false, durationMs: 0 };
     };
-    return shellOn({ runLine, run: (words: string[]) => runLine(remoteCommand(words)) } as unknown as Link);
+    return shellOn({
+      runLine,
+      run: (words: string[]) => runLine(remoteCommand(words)),
+    } as unknown as SshConnection);
   };
 
   /** Calls `read` with each awk, and fails unless all give the same result. */

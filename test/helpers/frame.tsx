@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import xterm from '@xterm/headless';
 import { openScreen as open } from '../../src/app/terminal/render.tsx';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
-import { awaitedQuiet } from '../../src/state/dialog.ts';
+import { pendingQuietWait } from '../../src/state/dialog.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -158,7 +158,7 @@ export const openScreen = async (
     },
     press: async (bytes) => {
       stdin.type(bytes);
-      if (awaitedQuiet(store.getState()) !== undefined) store.dispatch({ kind: 'quiet' });
+      if (pendingQuietWait(store.getState()) !== undefined) store.dispatch({ kind: 'quiet' });
       await settle();
     },
     resize: async (nextColumns, nextRows) => {

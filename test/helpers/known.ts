@@ -1,13 +1,13 @@
 /** Looks up known software for tests, and reads what it has really answered. */
 import { readFileSync } from 'node:fs';
-import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known.ts';
+import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known-software.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { COMMAND_TIMEOUT_MS, isHttp } from '../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../src/model/observation.ts';
 import type { CheckSpec } from '../../src/model/topology.ts';
 import { probeCommand } from '../../src/observe/checks/command.ts';
-import { readDnsAnswer } from '../../src/observe/checks/dns.ts';
-import { readReply } from '../../src/observe/checks/http-answer.ts';
+import { readDnsResponse } from '../../src/observe/checks/dns.ts';
+import { readReply } from '../../src/observe/checks/http-response.ts';
 import { type HandshakeCheck, handshakeOf } from '../../src/observe/checks/prober.ts';
 
 /** The software of the unit with this name; throws if there is none. */
@@ -51,8 +51,8 @@ const readRecorded = async (check: CheckSpec, recorded: Exclude<Recorded, Ran>) 
     );
   // Each question was sent with the id 1.
   const isDns = check.kind === 'dns' && 'base64' in recorded;
-  const read = isDns ? readDnsAnswer(Buffer.from(recorded.base64, 'base64'), 1, check) : undefined;
-  if (read?.answer) return { answer: read.answer, failure: read.failure };
+  const read = isDns ? readDnsResponse(Buffer.from(recorded.base64, 'base64'), 1, check) : undefined;
+  if (read?.response) return { response: read.response, failure: read.failure };
   if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
   return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
 };
@@ -77,7 +77,7 @@ const replay = (check: CheckSpec, { exit, stdout, stderr }: Ran): Promise<ProbeR
 export const recordedResult = async (check: CheckSpec, name: string): Promise<ProbeResult> => {
   const recorded = recordedAs(name);
   if ('exit' in recorded) return replay(check, recorded);
-  const { answer, failure } = await readRecorded(check, recorded);
-  const common = { atMs: 0, phases: { totalMs: 1 }, answer };
+  const { response, failure } = await readRecorded(check, recorded);
+  const common = { atMs: 0, phases: { totalMs: 1 }, response };
   return failure === undefined ? { ...common, ok: true } : { ...common, ok: false, failure };
 };

@@ -1,5 +1,5 @@
 /** Creates lines for the logs view, as nodes send them. */
-import type { LogBatch, LogEntry, LogSource } from '../../src/logs/model.ts';
+import type { LogBatch, LogEntry, LogSource } from '../../src/logs/log-types.ts';
 import type { LogLine } from '../../src/model/observation.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { NOW_MS } from './sample-cluster.ts';

@@ -11,9 +11,9 @@ import { trafficText } from '../../src/diagnose/signals/requests.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { INTERVAL_MS } from '../../src/logs/request-history.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
-import { logFilesCollector } from '../../src/observe/files/collector.ts';
-import type { Blindness } from '../../src/observe/systemd/blind-spots.ts';
-import { shellOn } from '../../src/observe/systemd/shell.ts';
+import type { BlindSpotReason } from '../../src/observe/collect/blind-spots.ts';
+import { shellOn } from '../../src/observe/collect/shell.ts';
+import { logFilesCollector } from '../../src/observe/files/log-files-collector.ts';
 import { topologyOf } from '../unit/diagnose/shop.ts';
 import { judged, looked, rounds, START, seen, unit, worldOf } from '../unit/diagnose/world.ts';
 import { collectorOn } from './collector.ts';
@@ -93,10 +93,11 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
         ...(process.getuid?.() === 0 && { uid: NOBODY, gid: NOBODY }),
       },
     );
-    const [stdout, stderr] = [ran.stdout.replaceAll(root, ''), ran.stderr.replaceAll(root, '')];
+    const stdout = ran.stdout.replaceAll(root, '');
+    const stderr = ran.stderr.replaceAll(root, '');
     return { ok: true, exitCode: ran.status, stdout, stderr, truncated: false };
   };
-  let blindSpots: Blindness[] = [];
+  let blindSpots: BlindSpotReason[] = [];
   const link = { runLine, run: (words: string[]) => runLine(remoteCommand(words)) };
   const shell = shellOn(link as never, {}, (found) => blindSpots.push(...found));
   const topology = topologyOf(`
@@ -115,16 +116,16 @@ services:
     { shell, topology, clock, units: ['nginx.service'], snapshot: { atMs: nowMs, units } },
   );
   const healthy = seen(looked(rounds(worldOf(1, ['nginx'], topology), 8), 'node01', units), [
-    { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } },
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
   ]);
 
   /** Runs the collector once, and judges its answer on a node that is otherwise healthy. */
   const read = async () => {
     blindSpots = [];
-    const answer = (await collect()) ?? [];
-    const cluster = judged(seen(healthy, [{ kind: 'traffic', node: 'node01', answer }]));
+    const response = (await collect()) ?? [];
+    const cluster = judged(seen(healthy, [{ kind: 'traffic', node: 'node01', response }]));
     const { verdict, sentence, cause } = cluster.headline;
-    return { verdict, sentence, cause, claim: trafficText(cluster), blindSpots, traffic: answer[0] };
+    return { verdict, sentence, cause, claim: trafficText(cluster), blindSpots, traffic: response[0] };
   };
 
   /** Lets time pass, and calls `log` once a second. */

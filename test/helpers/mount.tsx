@@ -8,7 +8,7 @@ import type { Size } from '../../src/hooks/screen/layout.ts';
 import { createTheme, type Theme } from '../../src/hooks/screen/theme.ts';
 import { useKeys } from '../../src/hooks/use-keys.ts';
 import { debugError } from '../../src/lib/debug-channel.ts';
-import { awaitedQuiet } from '../../src/state/dialog.ts';
+import { pendingQuietWait } from '../../src/state/dialog.ts';
 import type { AppState } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { App } from '../../src/views/app.tsx';
@@ -61,7 +61,7 @@ export const mount = (store: AppStore, columns = 80, rows = 24): Mounted => {
       for (const key of keys) {
         stdin.write(key);
         text();
-        if (awaitedQuiet(store.getState()) !== undefined) store.dispatch({ kind: 'quiet' });
+        if (pendingQuietWait(store.getState()) !== undefined) store.dispatch({ kind: 'quiet' });
       }
       return text();
     },

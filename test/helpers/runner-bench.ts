@@ -44,14 +44,14 @@ export type BenchOptions = Partial<RunnerOptions> & {
   /** False: the polls bring no data from systemd. */
   readonly looks?: boolean;
   /** The plans are for a sudo that asks for a password. */
-  readonly sudoAsks?: boolean;
+  readonly sudoNeedsPassword?: boolean;
   readonly units?: Poller['units'];
   /** Evaluated at each check, in addition to `readOnly`. */
   readonly isReadOnly?: () => boolean;
 };
 
 export const runnerBench = async (
-  links: RunnerOptions['links'],
+  connections: RunnerOptions['connections'],
   changes: BenchOptions,
 ): Promise<RunnerBench> => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
@@ -60,7 +60,7 @@ export const runnerBench = async (
   const {
     auditFile = join(directory, 'audit.jsonl'),
     looks = true,
-    sudoAsks = false,
+    sudoNeedsPassword = false,
     units = {},
     isReadOnly = () => false,
     ...rest
@@ -89,7 +89,7 @@ export const runnerBench = async (
   const settings: RunnerOptions = {
     topology,
     inventory,
-    links,
+    connections,
     audit: openAudit(auditFile, { name: 'tester' }),
     clock: systemClock,
     readOnly: false,
@@ -118,7 +118,7 @@ export const runnerBench = async (
         ...request,
         cluster: world.cluster(),
         sudo: true,
-        sudoAsks,
+        sudoNeedsPassword,
       }),
       expectedMs: 0,
     }),

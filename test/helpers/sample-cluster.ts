@@ -2,7 +2,7 @@
 
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
-import { kindOf } from '../../src/model/checks/kinds.ts';
+import { checkKindOf } from '../../src/model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../../src/model/inventory.ts';
 import type {
   Certificate,
@@ -92,14 +92,14 @@ export const answerOk = (
 ): ProbeResult => {
   const { spec } = target;
   const leads = target.node.endsWith('1');
-  const answer = kindOf(spec).healthyAnswer(spec, { raft: leads ? 'leader' : 'follower', size: 3 });
+  const response = checkKindOf(spec).healthyResponse(spec, { raft: leads ? 'leader' : 'follower', size: 3 });
   const common = { atMs, phases: phases(latencyOf(target, round)), ok: true as const };
-  if (answer.kind !== 'http') return { ...common, answer };
-  const json = answer.json && { ...answer.json, ...fields };
+  if (response.kind !== 'http') return { ...common, response };
+  const json = response.json && { ...response.json, ...fields };
   return {
     ...common,
     certificate: certificate(target.node),
-    answer: json === undefined ? answer : { ...answer, body: JSON.stringify(json), json },
+    response: json === undefined ? response : { ...response, body: JSON.stringify(json), json },
   };
 };
 
@@ -120,7 +120,7 @@ const unavailable = (
   phases: phases(3.2),
   certificate: certificate(target.node),
   failure: { kind: 'status', detail: '503 Service Unavailable' },
-  answer: { kind: 'http', status: 503, body: JSON.stringify(json), json },
+  response: { kind: 'http', status: 503, body: JSON.stringify(json), json },
 });
 
 const activeUnit = (unit: string): UnitFacts => ({
@@ -153,7 +153,7 @@ const lateFrom8 = (atMs: number, round: number): ProbeResult | undefined =>
 
 const servfail = (target: CheckTarget, atMs: number): ProbeResult | undefined =>
   target.spec.kind === 'dns'
-    ? { ...failed(atMs, 'status', 'SERVFAIL'), answer: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] } }
+    ? { ...failed(atMs, 'status', 'SERVFAIL'), response: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] } }
     : undefined;
 
 const logLine = (agoMs: number, priority: number, from: LogLine['from'], text: string): LogLine => ({
@@ -363,16 +363,20 @@ const play = (situation: Situation): AppStore => {
   if (situation === 'unseen') return store;
   const script = SCRIPTS[situation];
   const targets = expectedTargets(topology, inventory);
-  const links = inventory.nodes.map(
-    (node): Observation => ({ kind: 'link', node: node.name, link: { state: 'up', sinceMs: startMs } }),
+  const connections = inventory.nodes.map(
+    (node): Observation => ({
+      kind: 'connection',
+      node: node.name,
+      connection: { state: 'up', sinceMs: startMs },
+    }),
   );
   const feeds = inventory.nodes.flatMap(({ name }): Observation[] => [
-    { kind: 'logErrors', node: name, answer: { errors: [] } },
-    { kind: 'traffic', node: name, answer: [] },
+    { kind: 'logErrors', node: name, response: { errors: [] } },
+    { kind: 'traffic', node: name, response: [] },
     { kind: 'feed', node: name, feed: 'journal', state: { state: 'live', sinceMs: startMs } },
     { kind: 'log', node: name, lines: script.logs?.(name) ?? [], dropped: 0 },
   ]);
-  store.dispatch({ kind: 'observed', observations: [...links, ...feeds], nowMs: startMs });
+  store.dispatch({ kind: 'observed', observations: [...connections, ...feeds], nowMs: startMs });
   // A large fleet needs only a short history.
   const first = inventory.nodes.length > 3 ? ROUNDS - 4 : 0;
   for (let round = first; round < ROUNDS; round += 1) {
@@ -386,10 +390,10 @@ const play = (situation: Situation): AppStore => {
       detail: `ssh: connect to host ${script.lostNode} port 22: Connection timed out`,
       remedy: 'Is the node up? Try its console.',
     } as const;
-    const link = { state: 'failed', sinceMs: NOW_MS - 20_000, failure } as const;
+    const connection = { state: 'failed', sinceMs: NOW_MS - 20_000, failure } as const;
     store.dispatch({
       kind: 'observed',
-      observations: [{ kind: 'link', node: script.lostNode, link }],
+      observations: [{ kind: 'connection', node: script.lostNode, connection }],
       nowMs: NOW_MS,
     });
   }

@@ -3,7 +3,7 @@ import type { World } from '../../src/demo/sim/world.ts';
 import type { NodeName } from '../../src/model/inventory.ts';
 import type { NodeUnits } from '../../src/model/observation.ts';
 import type { UnitName } from '../../src/model/topology.ts';
-import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/snapshot.ts';
 import { run } from '../unit/demo/shells.ts';
 
 const MAX_AGE_MS = 27_000;

@@ -46,6 +46,6 @@ export const poolWorld = (changes?: Changes): World => {
   const world = looked(worldOf(1, undefined, poolTopology()), 'node01', poolUnits(changes));
   return round({
     ...world,
-    facts: { ...world.facts, links: new Map([['node01', { state: 'up', sinceMs: world.nowMs }]]) },
+    facts: { ...world.facts, connections: new Map([['node01', { state: 'up', sinceMs: world.nowMs }]]) },
   });
 };

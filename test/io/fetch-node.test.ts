@@ -23,7 +23,8 @@ const startRegistry = async () => {
   const { NPM_COPIES } = await import(script);
   const { version } = NPM_COPIES.setup;
   const server = createServer(({ url = '', headers }, response) => {
-    const [name, dist] = [url.slice(1), { tarball: `http://${headers.host}/node.tgz` }];
+    const name = url.slice(1);
+    const dist = { tarball: `http://${headers.host}/node.tgz` };
     response.end(
       name === 'node.tgz'
         ? tarball

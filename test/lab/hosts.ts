@@ -112,8 +112,8 @@ type DeskOptions = {
   readonly as?: 'ops' | 'viewer';
   /** The section `poll` of the configuration. */
   readonly poll?: string;
-  /** The setting `ssh.sudoAsks`. */
-  readonly sudoAsks?: boolean;
+  /** The setting `ssh.sudoNeedsPassword`. */
+  readonly sudoNeedsPassword?: boolean;
   /** Further variables of the console's environment. */
   readonly env?: Readonly<Record<string, string>>;
 };
@@ -125,7 +125,7 @@ export const ownDirectory = (): string => {
 };
 
 /** The place of an operator who watches PlasmaCloud on all three hosts. */
-export const desk = ({ as = 'ops', poll = '', sudoAsks = false, env }: DeskOptions = {}): Desk => {
+export const desk = ({ as = 'ops', poll = '', sudoNeedsPassword = false, env }: DeskOptions = {}): Desk => {
   const directory = ownDirectory();
   const auditFile = join(directory, 'audit.jsonl');
   const configFile = join(directory, 'plasmatop.yaml');
@@ -135,7 +135,7 @@ export const desk = ({ as = 'ops', poll = '', sudoAsks = false, env }: DeskOptio
   );
   const audited = template
     .replace(/^audit: .*$/m, `audit: { file: ${auditFile} }`)
-    .replace(/^(ssh: \{)/m, sudoAsks ? '$1 sudoAsks: true,' : '$1');
+    .replace(/^(ssh: \{)/m, sudoNeedsPassword ? '$1 sudoNeedsPassword: true,' : '$1');
   writeFileSync(configFile, `${audited}${poll === '' ? '' : `poll: ${poll}\n`}`);
   return deskWith(['--config', configFile], auditFile, { XDG_STATE_HOME: directory, ...env });
 };
@@ -225,11 +225,11 @@ const deskWith = (
 };
 
 /** Waits until the console has the answer of systemd on each host, without which it refuses actions. Ends in the tree. */
-export const untilConnected = async (session: ProcessSession, link = 'ssh up'): Promise<void> => {
+export const untilConnected = async (session: ProcessSession, connection = 'ssh up'): Promise<void> => {
   await session.press('2');
   // The memory usage comes from the same answer as the states of the units.
   await session.until((text) =>
-    nodes.every((node) => new RegExp(`${node} .*\\d % .*(?:${link})`).test(text)),
+    nodes.every((node) => new RegExp(`${node} .*\\d % .*(?:${connection})`).test(text)),
   );
   await session.press('1');
 };

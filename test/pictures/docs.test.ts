@@ -10,7 +10,7 @@ import { openScene } from './scene.ts';
 const FOLDER = 'docs/pictures';
 const TITLES = {
   'web-site': 'plasmatop names a database lock as the reason why requests fail',
-  calm: 'The console on a healthy cluster',
+  healthy: 'The console on a healthy cluster',
   confirmation: 'The confirmation before a restart',
   outage: 'The console during a lost quorum',
   fix: 'A quorum is lost, the console names the cause, and one key fixes it',
@@ -43,7 +43,7 @@ it('shows a calm cluster, and a confirmation', async () => {
   await skip(610_000);
   await screen.press(':', 'fiberlb', 'enter', 'tab');
   await screen.until(patternWith('su')`${ARE_HEALTHY}.*PATH`);
-  take('calm', screen);
+  take('healthy', screen);
   await screen.resize(80, 24);
   await screen.press('g', 'l', 'j', 'j', 'r');
   await screen.until(READY_FOR_YES);

@@ -15,7 +15,7 @@ const SIZES = [
 ] as const;
 
 const SCENES: Readonly<Record<string, ClusterOptions & { readonly afterMs: number }>> = {
-  calm: { afterMs: 180_000 },
+  healthy: { afterMs: 180_000 },
   outage: { scenario: 'quorum-loss', speed: 4, afterMs: 30_000 },
   'first-boot': { scenario: 'first-boot', afterMs: 25_000 },
   'join-failure': { scenario: 'join-failure', speed: 4, afterMs: 50_000 },

@@ -52,7 +52,8 @@ describe('the npm package', () => {
   });
 
   it('keeps compiled code where no other user can leave any', async () => {
-    const [home, shared] = [join(prefix, 'home'), await mkdtemp(join(prefix, 'tmp-'))];
+    const home = join(prefix, 'home');
+    const shared = await mkdtemp(join(prefix, 'tmp-'));
     await chmod(shared, 0o1777);
     await execa(process.execPath, [program(), '--version'], {
       extendEnv: false,

@@ -34,7 +34,7 @@ const storyOf = (cluster: Cluster) => {
     instances: lines(json.instances, 'id', 'verdict', 'reason'),
     causes: lines(json.causes, 'where', 'why'),
     logged: cluster.headline.causes?.map(({ log }) => log),
-    next: lines(json.next, 'words', 'why'),
+    next: lines(json.next, 'message', 'why'),
     facts: Object.entries(cluster.facts).flatMap(([name, known]) =>
       known instanceof Map && !OF_CONSOLE.includes(name) ? [`${name}: ${[...known.keys()].toSorted()}`] : [],
     ),
@@ -49,7 +49,7 @@ const observersOf = ({ clock, network, directory }: Simulation) => {
   const runtime = { clock, network, random: () => 0.5, runtimeDir: directory };
   const nodes = config.inventory.nodes.map(({ name }) => ({ name, target: name }));
   const lookOnce = async (): Promise<Cluster> => {
-    const links = network.createLinks({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
+    const links = network.createSshPool({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
     const stopped = new AbortController().signal;
     const cluster = await clock.resolve(
       pollOnce(config, links, { ...runtime, stopped, onFault: expect.fail }),

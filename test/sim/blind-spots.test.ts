@@ -33,7 +33,7 @@ it.each([
     {
       check: 'blind spot',
       state: 'warning',
-      words: 'ports and connections: ss is not installed',
+      message: 'ports and connections: ss is not installed',
       remedy: 'install iproute2 there',
     },
   ]);
@@ -47,7 +47,7 @@ it.each([
   ['Unit iam.service could not be found.', []],
 ])('reads "%s"', async (error, words) => {
   expect(await doctorOn(failing('syn-sent', error), 'node02')).toMatchObject(
-    words.map((one) => ({ words: one })),
+    words.map((one) => ({ message: one })),
   );
 });
 
@@ -84,10 +84,11 @@ const withService = (settings: string) => {
 };
 
 it('shows a check that cannot run in doctor, in status and in the console', async () => {
-  const [why, remedy] = ['its check cannot log in', 'create the user'];
+  const why = 'its check cannot log in';
+  const remedy = 'create the user';
   const cluster = withService(`unanswered: ["${why}. Remedy: ${remedy}"]`);
   expect(await doctorOn(cluster, 'node01')).toMatchObject([
-    { check: 'blind spot', words: `IAM: ${why}`, remedy },
+    { check: 'blind spot', message: `IAM: ${why}`, remedy },
   ]);
   expect((await cluster.run('status')).stdout).toContain(`Blind spots\n  node01  IAM: ${why}\n    ${remedy}`);
   const { nodes } = JSON.parse((await cluster.run('status', '--json')).stdout);

@@ -24,7 +24,7 @@ const openCalm = async () => {
 
 it('asks secondary questions every 14 s, while the main checks keep their 2 s', async () => {
   const simulation = await openCalm();
-  const answers = vi.spyOn(simulation.world, 'answer');
+  const answers = vi.spyOn(simulation.world, 'response');
   expect(await processQuestions(simulation, 28_000)).toEqual({ node01: 2, node02: 2 });
   expect(answers.mock.calls.filter(([node, service]) => node === 'node01' && service === 'iam')).toHaveLength(
     14,
@@ -104,7 +104,7 @@ it('speeds up only the peers of a lost node in a large cluster, and only while t
   await clock.advance(200_000);
   expect(await fastNodes()).toEqual([]);
 
-  const answers = vi.spyOn(world, 'answer');
+  const answers = vi.spyOn(world, 'response');
   await clock.advance(20_000);
   expect(
     answers.mock.calls.filter(([node, service]) => node === 'node12' && service === 'novanet'),

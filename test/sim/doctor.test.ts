@@ -22,7 +22,7 @@ it('prints the chosen nodes in the order of the configuration, each finding on o
 const findingsOn = async ({ run }: ReturnType<typeof simulate>, node: string, ...flags: string[]) =>
   JSON.parse((await run('doctor', '--json', '--node', node, ...flags)).stdout).nodes[0].findings;
 const finding = (check: string, state: string, words = /./u) =>
-  expect.objectContaining({ check, state, words: expect.stringMatching(words) });
+  expect.objectContaining({ check, state, message: expect.stringMatching(words) });
 
 it('reports which nodes lack sudo rights, unless it is read-only', async () => {
   const cluster = simulate({ scenario: 'no-sudo' });

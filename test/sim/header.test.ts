@@ -69,7 +69,7 @@ it.each([
   const { wires, world, clock, onNode } = await openSimulated({ ...SMALL, config });
   const askedNodes = () =>
     wires.sent.splice(0).flatMap(({ line, node }) => (line.includes('StartLimitBurst') ? node : []));
-  world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', says: { requires: [] } });
+  world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
   await clock.advance(5000);
   askedNodes();
   await onNode('node02', 'sudo systemctl daemon-reload');

@@ -16,12 +16,12 @@ it('shows the texts of systemd, of the journal and of health checks without thei
       .replace(/^(Description|StatusText)=.*/gmu, `$1=${ATTACK.replace('\u2028', '')}`)
       .replaceAll('"MESSAGE":"', `"MESSAGE":"${IN_JSON}`)
       .replace(/^\{/u, `${ATTACK} no JSON\n${'['.repeat(5000)}\nnull\n{`);
-  const honest = world.answer.bind(world);
+  const honest = world.response.bind(world);
   const bodies: Record<string, string> = {
     k8shost: ATTACK,
     fiberlb: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }),
   };
-  vi.spyOn(world, 'answer').mockImplementation((node, service, spec) => {
+  vi.spyOn(world, 'response').mockImplementation((node, service, spec) => {
     const answer = honest(node, service, spec);
     return { ...answer, body: bodies[service] ?? answer.body };
   });

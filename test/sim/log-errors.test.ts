@@ -205,7 +205,7 @@ it.each([
         onTestFinished(simulation.clock.after(seconds * 1000, logAgainAndAgain(simulation, 'flaredb', FULL))),
       node,
     );
-    expect(end).toMatchObject({ outcome, words: expect.stringMatching(words) });
+    expect(end).toMatchObject({ outcome, message: expect.stringMatching(words) });
   },
 );
 

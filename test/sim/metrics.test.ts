@@ -21,7 +21,8 @@ it('follows the cluster into a lost quorum, and refuses an address that is taken
     return (name: string, labels: Record<string, string>) =>
       seriesValue(families, `plasmatop_${name}`, labels);
   };
-  const [service, node] = ['chainfire', 'node02'];
+  const service = 'chainfire';
+  const node = 'node02';
   const healthy = await scrape();
   expect(healthy('cluster_verdict', { verdict: 'ok' })).toBe(1);
   expect(healthy('link_state', { node, state: 'up' })).toBe(1);
@@ -31,7 +32,7 @@ it('follows the cluster into a lost quorum, and refuses an address that is taken
   for (const stopped of [node, 'node03']) world.request(stopped, 'stop', 'chainfire.service');
   await clock.advance(20_000);
   const lost = await scrape();
-  expect(lost('quorum_standing', { service, standing: 'lost' })).toBe(1);
+  expect(lost('quorum_standing', { service, status: 'lost' })).toBe(1);
   expect(lost('quorum_votes', { service })).toBe(1);
   expect(lost('capability_state', { capability: 'create-vms', state: 'lost' })).toBe(1);
   expect(exporter.stderr()).toBe('');

@@ -106,7 +106,9 @@ it('does not count the reboots that a console has requested, but counts those th
     await clock.advance(60_000);
   }
   await screen.until('node02 fails repeatedly: it reboots.');
-  expect(JSON.parse((await run('status', '--json')).stdout).causes).toMatchObject([{ rhythm: { count: 3 } }]);
+  expect(JSON.parse((await run('status', '--json')).stdout).causes).toMatchObject([
+    { recurrence: { count: 3 } },
+  ]);
 });
 
 it('counts restarts by hand from the third on, until they end, and not what they take along', async () => {
@@ -122,7 +124,7 @@ it('counts restarts by hand from the third on, until they end, and not what they
   await restart();
   await screen.until('iam on node02 fails repeatedly: it is restarted.');
   const { causes } = JSON.parse((await run('status', '--json')).stdout);
-  expect(causes).toMatchObject([{ services: ['iam'], rhythm: { count: 3 } }]);
+  expect(causes).toMatchObject([{ services: ['iam'], recurrence: { count: 3 } }]);
   await screen.until(HEALTHY, 120_000);
 });
 

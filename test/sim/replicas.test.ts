@@ -29,17 +29,17 @@ const statusOf = async (recording: string, isLost = (_poll: number) => false) =>
     },
     close: async () => {},
   });
-  const { createLinks } = network;
-  vi.spyOn(network, 'createLinks').mockImplementation((options) => {
-    const links = createLinks(options);
-    for (const link of options.nodes.flatMap(({ name }) => links.link(name) ?? [])) {
-      const { runLine } = link;
-      vi.spyOn(link, 'runLine').mockImplementation(async (...given) => {
+  const { createSshPool } = network;
+  vi.spyOn(network, 'createSshPool').mockImplementation((options) => {
+    const connections = createSshPool(options);
+    for (const connection of options.nodes.flatMap(({ name }) => connections.connection(name) ?? [])) {
+      const { runLine } = connection;
+      vi.spyOn(connection, 'runLine').mockImplementation(async (...given) => {
         await pause(SSH_DELAY_MS, new AbortController().signal);
         return runLine(...given);
       });
     }
-    return links;
+    return connections;
   });
   return run('status');
 };

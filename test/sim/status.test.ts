@@ -108,7 +108,7 @@ it('gives one cause for a node that answers ssh but no check, and blames this ho
   expect(await jsonOf(simulation)).toMatchObject({
     causes: [{ kind: 'path', subjects: ['node02'], explains: { length: 9 } }],
     counts: { ok: 18, unknown: 0 },
-    next: { 0: { words: 'measure the link to node02: ping, mtr' } },
+    next: { 0: { message: 'measure the link to node02: ping, mtr' } },
   });
   spy.mockReturnValue({ kind: 'silent' });
   expect(await run('status')).toMatchObject({

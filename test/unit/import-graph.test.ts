@@ -37,7 +37,7 @@ const DIAGNOSE = [
   'steps',
   'signals',
   'detectors',
-  'link',
+  'ssh-state',
   'rank.ts',
   'summary',
   'judge.ts',
@@ -109,7 +109,7 @@ describe('import graph', () => {
     expect(offenders).toEqual([]);
   });
 
-  it("has systemd's state strings compared only in model/unit.ts", () => {
+  it("has systemd's state strings compared only in model/unit-state.ts", () => {
     const field = String.raw`\b(?:active|sub|load|result|unitFile|systemState)\b`;
     const comparison = new RegExp(
       [
@@ -124,7 +124,7 @@ describe('import graph', () => {
       (file) => folderOf(file) !== 'demo' && comparison.test(withoutComments(read(file))),
     );
     // The first one has the words for each result of a run.
-    expect(comparing.toSorted()).toEqual(['diagnose/reasons/unit-end.ts', 'model/unit.ts']);
+    expect(comparing.toSorted()).toEqual(['diagnose/reasons/unit-end.ts', 'model/unit-state.ts']);
   });
 
   // The check after each file sees every process but those that are waited for synchronously.

@@ -12,10 +12,10 @@ import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { processStart } from '../../lib/process-alive.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type AuditRecord, identityIn, type Operator, type Writer } from '../audit/model.ts';
+import { type AuditRecord, identityIn, type Operator, type Writer } from '../audit/records.ts';
 import { type AuditLocation, appendLine, UnsafeLocation } from './append.ts';
 import { withLock } from './lock.ts';
-import { lockOf, type Rotation } from './rotate.ts';
+import { lockPathOf, type Rotation } from './rotate.ts';
 
 const SYSLOG_BYTES = 1024;
 const LOGGER_TIMEOUT_MS = 3000;
@@ -106,7 +106,7 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
     ['cluster', record.cluster],
     ['id', record.id],
     ['reason', 'reason' in record ? record.reason : undefined],
-    ['words', isEnd ? record.words : undefined],
+    ['message', isEnd ? record.message : undefined],
     ['targets', record.phase === 'rollout-begin' ? record.targets.join(' ') : undefined],
     [
       'commands',
@@ -149,7 +149,7 @@ export type AuditSettings = Rotation & {
   readonly syslog: boolean;
   readonly clock: Clock;
   /** Called when a rotation or the copy to the system log fails. The action still runs. */
-  readonly onTrouble: (message: string) => void;
+  readonly onProblem: (message: string) => void;
 };
 
 const LOCK_WAIT_MS = 2000;
@@ -169,7 +169,7 @@ export const openAudit = (
   settings: Partial<AuditSettings> = {},
 ) => {
   const { maxSize = 10 * 1024 * 1024, keep = 10, clock = systemClock } = settings;
-  const { syslog = false, onTrouble = () => {}, inventory } = settings;
+  const { syslog = false, onProblem = () => {}, inventory } = settings;
   const location: AuditLocation = { maxSize, keep, clock, file: resolve(file), owners: ownerIds() };
   const writer: Writer = thisProcess();
 
@@ -180,7 +180,7 @@ export const openAudit = (
     syslogQueue = syslogQueue
       .then(() => sendToSyslog(text))
       .then((problem) => {
-        if (problem !== undefined) onTrouble(`not in the system log: ${problem}`);
+        if (problem !== undefined) onProblem(`not in the system log: ${problem}`);
       });
   };
 
@@ -188,7 +188,7 @@ export const openAudit = (
     try {
       const recordWithIds = { ...record, ...(inventory && identityIn(inventory, record)) };
       const rotationError = await appendLine(destination, auditLine(recordWithIds, user, writer));
-      if (rotationError !== undefined) onTrouble(`the audit was not rotated: ${reasonOf(rotationError)}`);
+      if (rotationError !== undefined) onProblem(`the audit was not rotated: ${reasonOf(rotationError)}`);
     } catch (error) {
       return writeFailure(location.file, error);
     }
@@ -217,7 +217,7 @@ export const openAudit = (
         try {
           // Rotation needs the lock that is already held here, so it is switched off.
           const withoutRotation = { ...location, maxSize: Number.POSITIVE_INFINITY };
-          return await withLock(lockOf(location.file), location.clock, LOCK_WAIT_MS, async () =>
+          return await withLock(lockPathOf(location.file), location.clock, LOCK_WAIT_MS, async () =>
             (await isStillDue()) ? append(record, withoutRotation) : 'done-already',
           );
         } catch (error) {

@@ -3,7 +3,7 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
-import { type AuditRead, readAudit } from '../audit/read.ts';
+import { type ParsedAudit, readAudit } from '../audit/read.ts';
 
 const decompress = promisify(gunzip);
 
@@ -36,7 +36,8 @@ type AuditFile = { readonly path: string; readonly ino: number; readonly mtimeMs
 
 /** Lists the audit file first, and then the rotated ones. */
 const listAuditFiles = async (file: string): Promise<readonly AuditFile[]> => {
-  const [directory, name] = [dirname(file), basename(file)];
+  const directory = dirname(file);
+  const name = basename(file);
   const names = await readdir(directory).catch(() => []);
   const rotatedNames = names.filter((candidate) => isRotatedFile(candidate, name));
   const files: AuditFile[] = [];
@@ -69,7 +70,7 @@ const linesInOrder = (contents: readonly string[]): readonly string[] =>
     .flatMap(({ text }) => text.split('\n'));
 
 /** Reads all audit files. Throws file system errors: ENOENT when there is no audit. */
-export const readWholeAudit = async (file: string): Promise<AuditRead> => {
+export const readFullAudit = async (file: string): Promise<ParsedAudit> => {
   const contents = new Map<number, string>();
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
     const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => tries === 0 || !contents.has(ino));
@@ -120,7 +121,7 @@ export const readAuditSince = async (
   file: string,
   sinceMs: number,
   maxBytes = DEFAULT_MAX_BYTES,
-): Promise<AuditRead & { readonly problem?: string }> => {
+): Promise<ParsedAudit & { readonly problem?: string }> => {
   // Rotation keeps a file's modification time, which is the time of its last record.
   const rotatedFiles = (await listAuditFiles(file))
     .filter(({ path, mtimeMs }) => path !== file && mtimeMs >= sinceMs)
@@ -147,4 +148,4 @@ export const readAuditSince = async (
 };
 
 /** Reads the newest records, 1 MiB at most. Never rejects. */
-export const readRecentAudit = (file: string): Promise<AuditRead> => readAuditSince(file, 0, RECENT_BYTES);
+export const readRecentAudit = (file: string): Promise<ParsedAudit> => readAuditSince(file, 0, RECENT_BYTES);

@@ -98,10 +98,10 @@ export const rotate = (
   { keep }: Rotation,
   clock: Clock,
 ): Promise<'rotated' | 'busy'> =>
-  withLock(lockOf(file), clock, LOCK_WAIT_MS, async () => {
+  withLock(lockPathOf(file), clock, LOCK_WAIT_MS, async () => {
     if ((await inodeOf(file)) === ino) await shiftFiles(file, keep);
     return 'rotated' as const;
   });
 
 /** The lock file for rotations and for records that only one process may write. */
-export const lockOf = (file: string): string => join(dirname(file), `${basename(file)}.lock`);
+export const lockPathOf = (file: string): string => join(dirname(file), `${basename(file)}.lock`);

@@ -1,18 +1,18 @@
 /** Derives the recent failed attempts from the audit log, so that all consoles and `status` know the same ones. Pure. */
 
 import { RETRY_AFTER_MS } from '../../diagnose/clues/failed-attempts.ts';
-import { endedWell, STARTING_VERBS } from '../../model/actions/verbs.ts';
+import { isGoodOutcome, STARTING_VERBS } from '../../model/actions/verbs.ts';
 import type { FailedAttempt } from '../../model/attempt-schema.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { AnswerObservation } from '../../model/observation.ts';
-import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './model.ts';
+import type { ResultObservation } from '../../model/observation.ts';
+import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './records.ts';
 
 /** The other outcomes do not show that the action itself has failed. */
 const FAILED_OUTCOMES = ['failed', 'not-healthy', 'timeout'];
 
 /** A bring-up usually fails because of one unit, so any later success on its node may have removed the reason. */
 const supersedes = (later: AuditEntry, { target, node }: AuditEntry): boolean =>
-  later.target === target || (target === node && later.node === node && endedWell(later.end?.outcome));
+  later.target === target || (target === node && later.node === node && isGoodOutcome(later.end?.outcome));
 
 /** Returns the last attempt on each target, if it failed within `RETRY_AFTER_MS`. Both lists are oldest first. */
 export const failedAttemptsIn = (
@@ -32,7 +32,7 @@ export const failedAttemptsIn = (
       target: recordedTarget(entry, topology),
       beganMs: atMs,
       endedMs: end.atMs,
-      result: end.words,
+      result: end.message,
       before: new Map([...units, ...starts].map((unit) => [unit, before.get(unit) ?? ''])),
     };
   });
@@ -45,11 +45,11 @@ export const failedAttemptsIn = (
 export const failedAttemptObservations = (
   attempts: readonly FailedAttempt[],
   previousNodes: Iterable<NodeName> = [],
-): readonly AnswerObservation<'failedAttempts'>[] => {
+): readonly ResultObservation<'failedAttempts'>[] => {
   const byNode = Map.groupBy(attempts, ({ target }) => target.node);
   return [...new Set([...byNode.keys(), ...previousNodes])].map((node) => ({
     kind: 'failedAttempts',
     node,
-    answer: byNode.get(node) ?? [],
+    response: byNode.get(node) ?? [],
   }));
 };

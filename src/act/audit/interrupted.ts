@@ -4,11 +4,11 @@
  */
 
 import { verbPhrase } from '../../model/actions/action-name.ts';
-import { endedWell, isVerb, type Verb } from '../../model/actions/verbs.ts';
+import { isGoodOutcome, isVerb, type Verb } from '../../model/actions/verbs.ts';
 import type { Inventory } from '../../model/inventory.ts';
-import { partsOf } from '../../model/resource-ref.ts';
-import { shortList } from '../../model/text/durations.ts';
-import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './model.ts';
+import { splitInstanceId } from '../../model/resource-ref.ts';
+import { shortList } from '../../model/text/phrases.ts';
+import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './records.ts';
 
 export type InterruptedRollout = {
   readonly id: string;
@@ -17,7 +17,7 @@ export type InterruptedRollout = {
   readonly name: string;
   readonly batch: number;
   /** The targets that are not known to be done, in the planned order, such as "chainfire@node03" or "node02". */
-  readonly left: readonly string[];
+  readonly remainingTargets: readonly string[];
 };
 
 /** An older rollout is not offered, because the cluster may have changed too much since. */
@@ -34,7 +34,7 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
       entry.verb === rollout.verb &&
       entry.atMs >= rollout.atMs &&
       (entry.targets === undefined
-        ? entry.target === target && endedWell(entry.end?.outcome)
+        ? entry.target === target && isGoodOutcome(entry.end?.outcome)
         : entry.targets.includes(target) && (entry.end?.left ?? true)),
   );
 
@@ -58,12 +58,12 @@ export const interruptedRollout = (
     if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
     const wasInterrupted = end?.left ?? (writer !== undefined && hasExited(writer));
     if (!wasInterrupted) continue;
-    const left = targets.filter((target) => !isSettled(entry, target, recentEntries));
+    const remainingTargets = targets.filter((target) => !isSettled(entry, target, recentEntries));
     // A node may have been removed, or be left out of this console.
-    const areNodesKnown = left.every((target) =>
+    const areNodesKnown = remainingTargets.every((target) =>
       inventory.nodes.some((node) => node.name === nodeOfTarget(target)),
     );
-    if (left.length > 0 && areNodesKnown) return { id, verb, name, batch, left };
+    if (remainingTargets.length > 0 && areNodesKnown) return { id, verb, name, batch, remainingTargets };
   }
   return undefined;
 };
@@ -71,16 +71,19 @@ export const interruptedRollout = (
 const MAX_LISTED_NAMES = 3;
 
 /** Returns the service of all remaining targets; undefined if they belong to several services, or are whole nodes. */
-export const serviceLeft = ({ left }: InterruptedRollout): string | undefined => {
+export const serviceOfRemainingTargets = ({ remainingTargets }: InterruptedRollout): string | undefined => {
   const [name, ...otherNames] = new Set(
-    left.map((target) => (target.includes('@') ? partsOf(target).name : undefined)),
+    remainingTargets.map((target) => (target.includes('@') ? splitInstanceId(target).name : undefined)),
   );
   return otherNames.length === 0 ? name : undefined;
 };
 
 /** "node02 and node03 left". */
-export const leftText = (rollout: InterruptedRollout): string => {
-  const names = serviceLeft(rollout) === undefined ? rollout.left : rollout.left.map(nodeOfTarget);
+export const remainingTargetsText = (rollout: InterruptedRollout): string => {
+  const names =
+    serviceOfRemainingTargets(rollout) === undefined
+      ? rollout.remainingTargets
+      : rollout.remainingTargets.map(nodeOfTarget);
   return `${shortList(names, MAX_LISTED_NAMES)} left`;
 };
 

@@ -4,9 +4,9 @@
  */
 import type { NodeName } from '../../model/inventory.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
-import { partsOf } from '../../model/resource-ref.ts';
+import { splitInstanceId } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { AuditEnd, AuditEntry, Operator, Writer } from './model.ts';
+import type { AuditEnd, AuditEntry, Operator, Writer } from './records.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -48,7 +48,7 @@ const writerOf = ({ host, pid, pidStart }: Fields): Writer | undefined => {
 const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   atMs,
   outcome: asText(fields.outcome) || 'unknown',
-  words: asText(fields.words),
+  message: asText(fields.message),
   exitCode: asNumber(fields.exitCode),
   durationMs: asNumber(fields.durationMs),
   runs: asTextMap(fields.runs),
@@ -58,7 +58,8 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
   const node: NodeName = asText(fields.node);
   const writer = writerOf(fields);
-  const [reason, rollout] = [asText(fields.reason), asText(fields.rollout)];
+  const reason = asText(fields.reason);
+  const rollout = asText(fields.rollout);
   return {
     id,
     atMs,
@@ -67,7 +68,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     ...(fields.isNamed === true && { isNamed: true }),
     ...(fields.nodeId === undefined ? {} : { nodeId: asText(fields.nodeId) }),
     verb: asText(fields.verb) || '?',
-    ...(fields.own === undefined ? {} : { own: asText(fields.own) }),
+    ...(fields.customCommand === undefined ? {} : { customCommand: asText(fields.customCommand) }),
     target: asText(fields.target) || node,
     ...(Array.isArray(fields.targets)
       ? { targets: asTextList(fields.targets), batch: asNumber(fields.batch) }
@@ -80,7 +81,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     ...(rollout === '' ? {} : { rollout }),
     commands: asList(fields.commands).map(asTextList),
     commandLines: asTextList(fields.commandLines),
-    takesAlong: asTextList(fields.takesAlong),
+    propagatesTo: asTextList(fields.propagatesTo),
     starts: asTextList(fields.starts),
     expectedMs: asNumber(fields.expectedMs) ?? 0,
     before: asTextMap(fields.before),
@@ -109,17 +110,17 @@ const RECORD_START = '{"v":';
 const BEGIN_PHASE = /^(?:intent|[a-z]+-begin)$/u;
 const END_PHASE = /^(?:outcome|[a-z]+-end)$/u;
 
-export type AuditRead = {
+export type ParsedAudit = {
   /** Oldest intent first. */
   readonly entries: readonly AuditEntry[];
   /** The number of invalid lines, which were cut off by a crash or a full disk, or written by another program. */
-  readonly bad: number;
+  readonly invalidLineCount: number;
 };
 
 /** Pairs the records of `lines`, which come oldest first. An end without its intent becomes an entry of its own. */
-export const readAudit = (lines: Iterable<string>): AuditRead => {
+export const readAudit = (lines: Iterable<string>): ParsedAudit => {
   const entries = new Map<string, AuditEntry>();
-  let bad = 0;
+  let invalidLineCount = 0;
   const addRecord = ({ id, atMs, fields }: ParsedRecord): void => {
     const existingEntry = entries.get(id);
     const phase = asText(fields.phase);
@@ -129,7 +130,7 @@ export const readAudit = (lines: Iterable<string>): AuditRead => {
     } else if (END_PHASE.test(phase)) {
       const entry = existingEntry ?? entryOf(fields, id, atMs);
       entries.set(id, { ...entry, end: endOf(fields, atMs) });
-    } else bad += 1;
+    } else invalidLineCount += 1;
   };
   for (const line of lines) {
     if (line.trim() === '') continue;
@@ -138,12 +139,12 @@ export const readAudit = (lines: Iterable<string>): AuditRead => {
       addRecord(record);
       continue;
     }
-    bad += 1;
+    invalidLineCount += 1;
     const recordStart = line.lastIndexOf(RECORD_START);
     const trailingRecord = recordStart > 0 ? parseRecord(line.slice(recordStart)) : undefined;
     if (trailingRecord !== undefined) addRecord(trailingRecord);
   }
-  return { entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs), bad };
+  return { entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs), invalidLineCount };
 };
 
 export type AuditFilter = {
@@ -161,9 +162,9 @@ export type AuditFilter = {
 };
 
 const isTarget = (entry: AuditEntry, target: string): boolean =>
-  entry.target === target || partsOf(entry.target).name === target || entry.units.includes(target);
+  entry.target === target || splitInstanceId(entry.target).name === target || entry.units.includes(target);
 
-export const isWanted = (entry: AuditEntry, filter: AuditFilter): boolean =>
+export const matchesAuditFilter = (entry: AuditEntry, filter: AuditFilter): boolean =>
   (filter.sinceMs === undefined || entry.atMs >= filter.sinceMs) &&
   (filter.target === undefined || isTarget(entry, filter.target)) &&
   (filter.node === undefined || entry.node === filter.node) &&

@@ -13,15 +13,15 @@ import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/new-lines.ts';
 import { recordsOf } from '../../logs/records.ts';
 import type { Plan } from '../../model/action.ts';
-import { endedWell, verbs } from '../../model/actions/verbs.ts';
+import { isGoodOutcome, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { allDependencies, isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { instancesWith } from '../../model/topology/same-unit.ts';
-import { isIdle } from '../../model/unit.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import { isIdle } from '../../model/unit-state.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { ABANDONED, type ActionEnd } from './goal.ts';
 import { healthStatus } from './unit-status.ts';
@@ -38,9 +38,9 @@ const QUOTE_CHARS = 120;
 type Client = InstanceState & { readonly isKnownDependant: boolean };
 
 /** Returns the working dependants, and the node's other services, whose use of a local socket may not be known. */
-const possibleClients = (cluster: Cluster, { target, units, takesAlong }: Plan): readonly Client[] => {
+const possibleClients = (cluster: Cluster, { target, units, propagatesTo }: Plan): readonly Client[] => {
   const { topology } = cluster;
-  const servers = instancesWith(cluster, target.node, [...units, ...takesAlong]).map(
+  const servers = instancesWithUnits(cluster, target.node, [...units, ...propagatesTo]).map(
     ({ service }) => service,
   );
   const idsWithErrors = new Set(
@@ -91,7 +91,7 @@ const hasRecentError = (before: Cluster, cluster: Cluster, client: Client): bool
  * Notes which other services work before an action. The returned function turns a success into `not-healthy` if one of
  * them keeps failing afterwards. That function polls the known dependants, and waits while a service seems to fail.
  */
-export const withClients = (
+export const createClientVerifier = (
   { cluster, clock, pollNow }: Pick<RunnerOptions, 'cluster' | 'clock' | 'pollNow'>,
   plan: Plan,
   signal: AbortSignal,
@@ -99,16 +99,16 @@ export const withClients = (
   const before = cluster();
   const clients = possibleClients(before, plan);
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
-    if (!endedWell(end.outcome)) return end;
+    if (!isGoodOutcome(end.outcome)) return end;
     const endedMs = clock.now();
     const awaitsHealthCheck = ({ isKnownDependant, service, node }: Client): boolean =>
       isKnownDependant && healthStatus(cluster(), service, node, endedMs).outcome !== 'succeeded';
-    const startedAtMs = clock.served();
+    const startedAtMs = clock.activeMs();
     while (!signal.aborted) {
-      const waitedMs = clock.served() - startedAtMs;
+      const waitedMs = clock.activeMs() - startedAtMs;
       const [failure] = clients.flatMap((client) => failureOf(before, cluster(), client) ?? []);
       if (failure !== undefined && waitedMs >= RECONNECT_MS)
-        return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${failure}` };
+        return { outcome: 'not-healthy', message: `${verbs[plan.verb].pastTense}, but ${failure}` };
       const isUndecided =
         waitedMs < DETECT_MS &&
         clients.some((client) => awaitsHealthCheck(client) || hasRecentError(before, cluster(), client));

@@ -33,15 +33,15 @@ export type SentAction = {
   readonly options: RunnerOptions;
   readonly plan: Plan;
   /** The node's systemd snapshot from before the command. */
-  readonly before: NodeUnits | undefined;
+  readonly snapshotBefore: NodeUnits | undefined;
   /** Undefined if the command is known to have exited with 0. */
-  readonly lost: LostResult | undefined;
+  readonly lostResult: LostResult | undefined;
   /** The job of a timer succeeds only by ending, because the next one must not run at the same time. */
   readonly awaitsJobEnd?: boolean;
 };
 
 /** The data on which a goal is evaluated. */
-export type Observed = {
+export type GoalEvidence = {
   readonly cluster: Cluster;
   /** Only polls from this wall time on count as evidence, ms. */
   readonly sinceMs: number;
@@ -79,7 +79,7 @@ export const failed = (detail: string): UnitStatus => ({ outcome: 'failed', isFi
 
 export type Goal = {
   readonly units: readonly UnitName[];
-  readonly statusOf: (name: UnitName, observed: Observed) => UnitStatus;
+  readonly statusOf: (name: UnitName, observed: GoalEvidence) => UnitStatus;
   /**
    * Whether the change from `before` to `current` shows that the command ran. This evidence is required when the
    * command's result was lost.
@@ -92,7 +92,7 @@ export type Goal = {
    * Called when all units have succeeded, `tookMs` after the command was sent. Returns the result of the action, or a
    * further goal.
    */
-  readonly conclude: (tookMs: number, observed: Observed) => ActionEnd | Goal;
+  readonly conclude: (tookMs: number, observed: GoalEvidence) => ActionEnd | Goal;
 };
 
 export const succeeded = (message: string): ActionEnd => ({ outcome: 'succeeded', message });

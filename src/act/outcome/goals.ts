@@ -3,47 +3,48 @@
 import type { Verb } from '../../model/action.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import {
+  awaitsActivation,
   awaitsAutoRestart,
+  exitedOnSignal,
   hasFailed,
   hasJob,
-  hasPassedOn,
   hasTimedOut,
   isDownForGood,
   isFailing,
   isInactive,
   isMissing,
-  isOnCall,
   isRunning,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { commandTimeoutMs, recoveryTimeoutMs } from '../run/runner-options.ts';
 import { failed, type Goal, NO_DATA, pending, REACHED, type SentAction, succeeded } from './goal.ts';
-import { durationText, healthGoal, ownCommandGoal, reloadGoal, startGoal } from './start-goals.ts';
-import { factsIn, failureText, isNewRun } from './unit-status.ts';
+import { customCommandGoal, durationText, healthGoal, reloadGoal, startGoal } from './start-goals.ts';
+import { failureText, isNewRun, readableUnitIn } from './unit-status.ts';
 
-const hasStopped = (unit: UnitFacts): boolean => isDownForGood(unit) || isOnCall(unit) || isMissing(unit);
+const hasStopped = (unit: UnitFacts): boolean =>
+  isDownForGood(unit) || awaitsActivation(unit) || isMissing(unit);
 
 /** Whether systemd ended the unit after `TimeoutStopSec=`, as it does with a server that still has an open request. */
 const wasForcedToStop = (unit: UnitFacts | undefined, before: UnitFacts | undefined): boolean =>
   unit !== undefined && hasFailed(unit) && hasTimedOut(unit) && !hasFailed(before);
 
 /** Requires that the named units, and those that systemd stops with them, are down without having failed. */
-const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
-  units: [...plan.units, ...plan.takesAlong],
+const stopGoal = ({ options, plan, snapshotBefore, lostResult }: SentAction): Goal => ({
+  units: [...plan.units, ...plan.propagatesTo],
   statusOf: (name, { snapshot }) => {
-    const unit = factsIn(snapshot, name);
+    const unit = readableUnitIn(snapshot, name);
     // A dependant need not exist on this node.
     if (unit === undefined) return snapshot === undefined || plan.units.includes(name) ? NO_DATA : REACHED;
-    const previous = factsIn(before, name);
+    const previous = readableUnitIn(snapshotBefore, name);
     const isExpected =
-      hasPassedOn('SIGTERM', unit) || hasPassedOn('SIGKILL', unit) || wasForcedToStop(unit, previous);
+      exitedOnSignal('SIGTERM', unit) || exitedOnSignal('SIGKILL', unit) || wasForcedToStop(unit, previous);
     if (hasFailed(unit) && !hasFailed(previous) && !hasJob(unit) && !isExpected)
       return failed(`stopped, but ${failureText(unit)}`);
     if (hasStopped(unit)) return REACHED;
     // The new run of a unit that keeps crashing may have begun before the command.
-    const wasSteady = lost === undefined && isRunning(previous) && unit.restarts === 0;
+    const wasSteady = lostResult === undefined && isRunning(previous) && unit.restarts === 0;
     return wasSteady && isRunning(unit) && !hasJob(unit) && isNewRun(unit, previous)
       ? failed('stopped, and was started again')
       : pending('timeout', `${unit.active} (${unit.sub})`);
@@ -51,10 +52,10 @@ const stopGoal = ({ options, plan, before, lost }: SentAction): Goal => ({
   showsEffect: (current, previous) => current.active !== previous?.active,
   timeoutMs: commandTimeoutMs(options, plan),
   conclude: (tookMs, { snapshot }) => {
-    const dependants = unitsSummary(options.topology, plan.takesAlong);
+    const dependants = unitsSummary(options.topology, plan.propagatesTo);
     const dependantsNote = dependants === '' ? '' : `; ${dependants} stopped with it`;
-    const forcedUnits = [...plan.units, ...plan.takesAlong].filter((name) =>
-      wasForcedToStop(factsIn(snapshot, name), factsIn(before, name)),
+    const forcedUnits = [...plan.units, ...plan.propagatesTo].filter((name) =>
+      wasForcedToStop(readableUnitIn(snapshot, name), readableUnitIn(snapshotBefore, name)),
     );
     const timeoutNote =
       forcedUnits.length === 0
@@ -75,19 +76,19 @@ type StateCondition = {
 
 const stateGoal =
   ({ isReached, unreached, success }: StateCondition) =>
-  ({ options, plan, before }: SentAction): Goal => ({
+  ({ options, plan, snapshotBefore }: SentAction): Goal => ({
     units: plan.units,
     statusOf: (name, { snapshot }) => {
-      const unit = factsIn(snapshot, name);
+      const unit = readableUnitIn(snapshot, name);
       if (unit === undefined) return NO_DATA;
-      return isReached(unit, factsIn(before, name)) ? REACHED : pending('failed', unreached);
+      return isReached(unit, readableUnitIn(snapshotBefore, name)) ? REACHED : pending('failed', unreached);
     },
     // A state that the unit had before the command is no evidence.
     showsEffect: (current, previous) =>
       previous !== undefined && isReached(current, previous) && !isReached(previous, previous),
     timeoutMs: recoveryTimeoutMs(options, plan),
     conclude: (_, { snapshot }) =>
-      succeeded(success(plan.units.flatMap((name) => factsIn(snapshot, name) ?? []))),
+      succeeded(success(plan.units.flatMap((name) => readableUnitIn(snapshot, name) ?? []))),
   });
 
 const namesOf = (units: readonly UnitFacts[]): string =>
@@ -99,7 +100,7 @@ export const GOALS: Readonly<Record<Verb, (action: SentAction) => Goal>> = {
   restart: startGoal,
   rerun: startGoal,
   reload: reloadGoal,
-  run: ownCommandGoal,
+  run: customCommandGoal,
   stop: stopGoal,
   'bring-up': (action) => {
     const { target, starts } = action.plan;

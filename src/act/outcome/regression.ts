@@ -11,19 +11,19 @@ import { type LogRecord, recordsOf } from '../../logs/records.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Socket } from '../../model/diagnostics.ts';
+import type { ListeningSocket } from '../../model/diagnostics.ts';
 import { unitOn } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import type { Inspection } from '../../observe/systemd/inspect.ts';
+import { isUp } from '../../model/unit-state.ts';
+import type { Inspection } from '../../observe/processes/inspect.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { withClients } from './clients.ts';
+import { createClientVerifier } from './clients.ts';
 import { ABANDONED, type ActionEnd } from './goal.ts';
-import { withRequests } from './requests.ts';
+import { createRequestVerifier } from './requests.ts';
 
 /** Ports from this number on are assigned by the kernel, and differ at each start. */
 const FIRST_EPHEMERAL_PORT = 32_768;
@@ -35,9 +35,9 @@ const COMPARED_VERBS: readonly Verb[] = ['restart', 'rerun', 'reload'];
 /** Returns the sockets of `units` that no longer listen. A socket whose owner is not known counts too. */
 const lostSockets = (
   units: readonly UnitName[],
-  before: readonly Socket[],
-  after: readonly Socket[],
-): readonly Socket[] =>
+  before: readonly ListeningSocket[],
+  after: readonly ListeningSocket[],
+): readonly ListeningSocket[] =>
   before.filter(
     ({ unit, protocol, address, port }) =>
       (unit === undefined || units.includes(unit)) &&
@@ -48,7 +48,7 @@ const lostSockets = (
       ),
   );
 
-const socketText = ({ protocol, address, port }: Socket): string =>
+const socketText = ({ protocol, address, port }: ListeningSocket): string =>
   `${address === undefined ? 'port ' : `${address}:`}${port}${protocol === 'udp' ? '/udp' : ''}`;
 
 /** The templates of the records in these lines, which are newest first. */
@@ -118,7 +118,8 @@ const workersOf = (mainPid: number, { processes }: Inspection): readonly [number
  * workers on demand, so the old workers must be gone too, unless a new one names their pids, as with HAProxy's `-sf`.
  */
 const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection): ActionEnd | undefined => {
-  const [oldWorkers, workers] = [new Map(workersOf(mainPid, before)), workersOf(mainPid, current)];
+  const oldWorkers = new Map(workersOf(mainPid, before));
+  const workers = workersOf(mainPid, current);
   const newCommandLines = workers.flatMap(([pid, args]) => (oldWorkers.has(pid) ? [] : args));
   const newArguments = new Set(newCommandLines.join(' ').split(' '));
   const isReplaced = workers.every(([pid]) => !oldWorkers.has(pid) || newArguments.has(`${pid}`));
@@ -135,10 +136,10 @@ const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection
 };
 
 /** Counts the quorum leaders among the instances that the plan restarts. */
-const countLeaders = ({ instances }: Cluster, { target, units, takesAlong }: Plan): number =>
+const countLeaders = ({ instances }: Cluster, { target, units, propagatesTo }: Plan): number =>
   [...instances.values()].filter(
     ({ node, raft, unit }) =>
-      node === target.node && raft === 'leader' && [...units, ...takesAlong].includes(unit?.unit ?? ''),
+      node === target.node && raft === 'leader' && [...units, ...propagatesTo].includes(unit?.unit ?? ''),
   ).length;
 
 /** Inspects the units again, and turns a provisional success into the final result. Never rejects. */
@@ -188,7 +189,7 @@ const compareWithBaseline = async (
 ): Promise<ActionEnd> => {
   const { options, plan, signal, units, mainPid } = baseline;
   // A program may open its last port well after its health check passes.
-  const deadlineMs = options.clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
+  const deadlineMs = options.clock.activeMs() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
   let previous: Inspection | undefined;
   while (true) {
     const current = await baseline.inspectUnits();
@@ -198,13 +199,13 @@ const compareWithBaseline = async (
     const end = (plan.verb === 'reload' && reloadEvidence(mainPid, baseline.inspection, current)) || success;
     if (end.outcome === 'failed') return end;
 
-    const hasTimedOut = options.clock.served() >= deadlineMs;
+    const hasTimedOut = options.clock.activeMs() >= deadlineMs;
     // A large configuration takes a while to load.
     const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, baseline.inspection).length > 0;
     if (regression === undefined && (!awaitsWorkers || hasTimedOut))
       return withCaveats(end, before, current, awaitsWorkers);
     if (regression !== undefined && (regression.isSettled || hasTimedOut))
-      return { outcome: 'not-healthy', message: `${verbs[plan.verb].did}, but ${regression.message}` };
+      return { outcome: 'not-healthy', message: `${verbs[plan.verb].pastTense}, but ${regression.message}` };
 
     onProgress(`healthy, comparing its ${regression ? 'ports and its log' : 'workers'} with those before`);
     previous = current;
@@ -219,11 +220,11 @@ const compareWithBaseline = async (
 export const beginComparison = async (
   options: RunnerOptions,
   plan: Plan,
-  connection: Link,
+  connection: SshConnection,
   signal: AbortSignal,
 ): Promise<Comparison | undefined> => {
   const { inspect } = options;
-  const units = [...plan.units, ...plan.takesAlong].flatMap((name) => {
+  const units = [...plan.units, ...plan.propagatesTo].flatMap((name) => {
     const unit = unitOn(options.cluster(), plan.target.node, name);
     return isUp(unit) ? (unit?.id ?? name) : [];
   });
@@ -234,8 +235,8 @@ export const beginComparison = async (
   const inspectUnits = (): Promise<Inspection> => inspect(connection, units, { signal, mainPid });
   const inspection = await inspectUnits();
   const baseline: Baseline = { options, plan, signal, units, mainPid, leaderCount, inspection, inspectUnits };
-  const verifyRequests = withRequests(options, signal);
-  const verifyClients = withClients(options, plan, signal);
+  const verifyRequests = createRequestVerifier(options, signal);
+  const verifyClients = createClientVerifier(options, plan, signal);
   return async (success, onProgress) => {
     const unitsResult = await compareWithBaseline(baseline, success, onProgress);
     const requestsResult = await verifyRequests(unitsResult, onProgress);

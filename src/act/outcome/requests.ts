@@ -11,7 +11,7 @@ import {
 } from '../../diagnose/signals/requests.ts';
 import { pause } from '../../lib/pause.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
-import { endedWell } from '../../model/actions/verbs.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
@@ -21,13 +21,17 @@ import { ABANDONED, type ActionEnd } from './goal.ts';
 const REQUESTS_WAIT_MS = 30_000;
 
 /** The failing or slow requests of each service that has some. */
-export type FailedShares = ReadonlyMap<ServiceName, FailingRequests>;
+export type RequestFailuresByService = ReadonlyMap<ServiceName, FailingRequests>;
 
-export const failedSharesOf = (cluster: Cluster): FailedShares =>
+export const requestFailuresByService = (cluster: Cluster): RequestFailuresByService =>
   new Map(failingRequests(cluster).map((failing) => [failing.service, failing]));
 
 /** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
-export const worseRequests = (cluster: Cluster, before: FailedShares = new Map(), sinceMs = 0) => {
+export const worsenedRequestsText = (
+  cluster: Cluster,
+  before: RequestFailuresByService = new Map(),
+  sinceMs = 0,
+) => {
   const failing = failingRequests(cluster).find((current) => {
     const { service, share, failures } = current;
     const previous = before.get(service);
@@ -48,8 +52,8 @@ export const worseRequests = (cluster: Cluster, before: FailedShares = new Map()
 export const awaitsRequests = (cluster: Cluster, sinceMs: number): boolean =>
   cluster.atMs - sinceMs < REQUESTS_WAIT_MS &&
   instanceTraffic(cluster).some(({ atMs, perSecond, failures }) => {
-    const isUndecided = failures.some(({ standing, lastMs }) =>
-      standing === 'suspected' ? lastMs > sinceMs : standing === 'new' && atMs - lastMs > INTERVAL_MS / 2,
+    const isUndecided = failures.some(({ novelty, lastMs }) =>
+      novelty === 'suspected' ? lastMs > sinceMs : novelty === 'new' && atMs - lastMs > INTERVAL_MS / 2,
     );
     return perSecond > 0 && (atMs < sinceMs + INTERVAL_MS / 2 || isUndecided);
   });
@@ -58,25 +62,26 @@ export const awaitsRequests = (cluster: Cluster, sinceMs: number): boolean =>
  * Notes which requests fail before an action. The returned function waits for the requests after its success, and adds
  * what they show to the result. Failures that existed before may have another cause, so they do not fail the action.
  */
-export const withRequests = (
+export const createRequestVerifier = (
   { cluster, clock }: Pick<RunnerOptions, 'cluster' | 'clock'>,
   signal: AbortSignal,
 ) => {
-  const before = failedSharesOf(cluster());
+  const before = requestFailuresByService(cluster());
   return async (end: ActionEnd, onProgress: (message: string) => void): Promise<ActionEnd> => {
-    if (!endedWell(end.outcome)) return end;
-    const [endedMs, untilMs] = [clock.now(), clock.served() + REQUESTS_WAIT_MS];
-    while (awaitsRequests(cluster(), endedMs) && clock.served() < untilMs) {
+    if (!isGoodOutcome(end.outcome)) return end;
+    const endedMs = clock.now();
+    const untilMs = clock.activeMs() + REQUESTS_WAIT_MS;
+    while (awaitsRequests(cluster(), endedMs) && clock.activeMs() < untilMs) {
       onProgress('healthy, waiting for the access logs to show the result');
       await pause(1000, signal);
       if (signal.aborted) return ABANDONED;
     }
     // The first reading after the action may still count requests that failed during it.
-    const newFailures = worseRequests(cluster(), before, endedMs + INTERVAL_MS);
+    const newFailures = worsenedRequestsText(cluster(), before, endedMs + INTERVAL_MS);
     if (newFailures !== undefined)
       return { outcome: 'not-healthy', message: `${end.message}, but ${newFailures}` };
     if (before.size === 0) return end;
-    const failures = worseRequests(cluster());
+    const failures = worsenedRequestsText(cluster());
     const isSilent = silentServices(cluster()).some((service) => before.has(service));
     const recoveryText = isSilent ? 'but no request has been logged since' : 'requests no longer fail';
     return {

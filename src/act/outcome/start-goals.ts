@@ -7,33 +7,33 @@ import { recordToShow } from '../../logs/deciding-line.ts';
 import { messageOf } from '../../logs/message.ts';
 import { isJournalLive, runLog } from '../../logs/runs.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
-import { isHandedOver } from '../../model/actions/verbs.ts';
+import { isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { isLinkUp } from '../../model/lookup.ts';
+import { isSshUp } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   awaitsAutoRestart,
   hasJob,
   hasSucceeded,
   isActivating,
   isInactive,
   isNewBoot,
-  isOnCall,
-  isRecurring,
   isRunning,
   isStartDone,
+  isTriggeredOneshot,
   isUp,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { commandTimeoutMs, recoveryTimeoutMs } from '../run/runner-options.ts';
 import {
   failed,
   type Goal,
+  type GoalEvidence,
   NO_DATA,
-  type Observed,
   pending,
   REACHED,
   type SentAction,
@@ -41,7 +41,7 @@ import {
   type UnitStatus,
 } from './goal.ts';
 import { reportsFailedReload } from './regression.ts';
-import { factsIn, healthStatus, isNewRun, runStatus, splitBrainText } from './unit-status.ts';
+import { healthStatus, isNewRun, readableUnitIn, runStatus, splitBrainText } from './unit-status.ts';
 
 /** The log line that explains a failure may arrive this long after the run has ended. */
 const LOG_DELAY_MS = 1500;
@@ -57,10 +57,10 @@ const serviceOf = ({ options, plan }: SentAction, unit: UnitName) =>
  * Whether a success must be confirmed by a new systemd snapshot. If no snapshot can come, the health checks of a single
  * instance decide, provided that systemctl waited for the job.
  */
-const awaitsSnapshot = ({ plan, before }: SentAction, cluster: Cluster, name: UnitName): boolean =>
+const awaitsSnapshot = ({ plan, snapshotBefore }: SentAction, cluster: Cluster, name: UnitName): boolean =>
   plan.target.kind === 'node' ||
-  isHandedOver(plan.verb) ||
-  (factsIn(before, name) !== undefined && isLinkUp(cluster, plan.target.node));
+  isNonBlockingVerb(plan.verb) ||
+  (readableUnitIn(snapshotBefore, name) !== undefined && isSshUp(cluster, plan.target.node));
 
 /** Combines the unit's state in systemd with the `health` of its service, which is undefined if it belongs to none. */
 const startedUnitStatus = (
@@ -68,9 +68,9 @@ const startedUnitStatus = (
   unit: UnitFacts,
   health: UnitStatus | undefined,
 ): UnitStatus => {
-  const { plan, before } = action;
+  const { plan, snapshotBefore } = action;
   const service = serviceOf(action, unit.unit);
-  const previous = factsIn(before, unit.unit);
+  const previous = readableUnitIn(snapshotBefore, unit.unit);
   const isRestart = plan.verb === 'restart' || plan.verb === 'rerun';
   // Only a restart replaces the run of a unit that was already up.
   const keepsRun = !isRestart && isRunning(previous);
@@ -80,7 +80,7 @@ const startedUnitStatus = (
   // A unit that was started before its dependencies were ready may succeed at systemd's next attempt.
   if (!run.isFinal || awaitsAutoRestart(unit)) return pending('not-healthy', run.detail);
   if (run.outcome !== 'succeeded' || health === undefined) return run;
-  if (isRunning(unit) || service?.job || isOnCall(unit)) return health;
+  if (isRunning(unit) || service?.job || awaitsActivation(unit)) return health;
   return isUp(unit) ? pending('not-healthy', unit.active) : failed('stopped again');
 };
 
@@ -94,7 +94,7 @@ export const healthGoal = (action: SentAction, units: readonly UnitName[], succe
   const statusOf: Goal['statusOf'] = (name, { cluster, snapshot, sinceMs }) => {
     const service = serviceOf(action, name);
     const health = service && healthStatus(cluster, service.name, plan.target.node, sinceMs);
-    const unit = factsIn(snapshot, name);
+    const unit = readableUnitIn(snapshot, name);
     if (unit !== undefined) return startedUnitStatus(action, unit, health);
     if (health === undefined) return NO_DATA;
     const needsSnapshot = units.length > 1 || awaitsSnapshot(action, cluster, name);
@@ -123,14 +123,14 @@ const statusWithoutNewRun = (action: SentAction, unit: UnitFacts): UnitStatus =>
   const wasUnloaded = serviceOf(action, unit.unit)?.job && isInactive(unit) && !unit.stateChangeMs;
   if (!wasUnloaded) return run;
   const detail = 'it has not failed again, and systemd no longer lists its run';
-  return isHandedOver(action.plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
+  return isNonBlockingVerb(action.plan.verb) ? { outcome: 'unknown', isFinal: true, detail } : REACHED;
 };
 
 /** Requires a new run of the plan's only unit. If the unit is a long-running service, it must then stay healthy. */
 const runGoal = (action: SentAction): Goal => {
-  const { options, plan, before } = action;
+  const { options, plan, snapshotBefore } = action;
   const { node } = plan.target;
-  const previous = factsIn(before, plan.unit);
+  const previous = readableUnitIn(snapshotBefore, plan.unit);
   let failedAtMs: number | undefined;
   /** A job without `Type=oneshot` is active while it works. */
   const isWorking = (unit: UnitFacts): boolean =>
@@ -145,13 +145,13 @@ const runGoal = (action: SentAction): Goal => {
     return isLogDue && isJournalLive(facts, node) ? pending('failed', failure.detail) : failure;
   };
 
-  const statusOf = (name: UnitName, { cluster, snapshot }: Observed): UnitStatus => {
-    const unit = factsIn(snapshot, name);
+  const statusOf = (name: UnitName, { cluster, snapshot }: GoalEvidence): UnitStatus => {
+    const unit = readableUnitIn(snapshot, name);
     if (unit === undefined) return NO_DATA;
     if (!isNewRun(unit, previous)) return statusWithoutNewRun(action, unit);
     const run = runStatus(action, unit, true);
     // The job of a timer, such as a backup, may take hours. Unless its end is awaited, having started is a success.
-    if ((plan.isJob || isRecurring(unit)) && run.outcome !== 'failed' && isWorking(unit))
+    if ((plan.isJob || isTriggeredOneshot(unit)) && run.outcome !== 'failed' && isWorking(unit))
       return {
         ...pending('succeeded', run.isFinal ? 'running' : run.detail),
         suspendsTimeout: action.awaitsJobEnd,
@@ -161,10 +161,10 @@ const runGoal = (action: SentAction): Goal => {
   };
 
   const conclude: Goal['conclude'] = (tookMs, { snapshot }) => {
-    const unit = factsIn(snapshot, plan.unit);
+    const unit = readableUnitIn(snapshot, plan.unit);
     if (unit !== undefined && isWorking(unit))
       return succeeded(`started; still running after ${formatElapsed(tookMs)}`);
-    if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isRecurring(unit))
+    if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isTriggeredOneshot(unit))
       return healthGoal(action, plan.units, plan.verb === 'start' ? 'up' : 'recovered');
     const exitText =
       unit?.exitHow === CLD_EXITED && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';
@@ -176,16 +176,16 @@ const runGoal = (action: SentAction): Goal => {
 
 /** The goal of a start, a restart or a rerun, which depends on how many units it is about, and of which kind. */
 export const startGoal = (action: SentAction): Goal => {
-  const { options, plan, before } = action;
-  const { verb, target, units, starts, takesAlong } = plan;
+  const { options, plan, snapshotBefore } = action;
+  const { verb, target, units, starts, propagatesTo } = plan;
   const isStart = verb === 'start';
   if (target.kind === 'node' || units.length > 1 || starts.length > 0) {
-    const allUnits = [...units, ...(isStart ? starts : takesAlong)];
+    const allUnits = [...units, ...(isStart ? starts : propagatesTo)];
     const names = unitsSummary(topologyAt(options, target.node), allUnits);
     return healthGoal(action, allUnits, `${isStart ? 'started' : 'restarted'} ${names}`);
   }
-  const unit = factsIn(before, plan.unit);
-  const isJob = unit !== undefined && (isRecurring(unit) || serviceOf(action, plan.unit)?.job);
+  const unit = readableUnitIn(snapshotBefore, plan.unit);
+  const isJob = unit !== undefined && (isTriggeredOneshot(unit) || serviceOf(action, plan.unit)?.job);
   if (verb === 'rerun' || target.kind === 'step' || isJob) return runGoal(action);
   return healthGoal(action, units, isStart ? 'up' : 'recovered');
 };
@@ -197,12 +197,12 @@ export const startGoal = (action: SentAction): Goal => {
 export const reloadGoal = (action: SentAction): Goal => ({
   ...healthGoal(action, action.plan.units, 'reloaded'),
   conclude: (_, { snapshot }) => {
-    for (const unit of action.plan.units.flatMap((name) => factsIn(snapshot, name) ?? [])) {
+    for (const unit of action.plan.units.flatMap((name) => readableUnitIn(snapshot, name) ?? [])) {
       const name = unitLabel(unit.unit);
       if (unit.hasFailedReload) return { outcome: 'failed', message: `the reload of ${name} has failed` };
       if (reportsFailedReload(unit.statusText))
         return { outcome: 'failed', message: `the reload has failed; ${name} reports: ${unit.statusText}` };
-      if (isNewRun(unit, factsIn(action.before, unit.unit)))
+      if (isNewRun(unit, readableUnitIn(action.snapshotBefore, unit.unit)))
         return { outcome: 'failed', message: `${name} ended after the reload, and was started again` };
     }
     return {
@@ -216,12 +216,12 @@ export const reloadGoal = (action: SentAction): Goal => ({
  * After a custom command, the services that ran before must be healthy again. After one that reboots, the node
  * must also have a new boot id. The command's other effects are unknown, so only its own timeout ends the wait.
  */
-export const ownCommandGoal = (action: SentAction): Goal => {
-  const { plan, before } = action;
+export const customCommandGoal = (action: SentAction): Goal => {
+  const { plan, snapshotBefore } = action;
   const { node } = plan.target;
-  const { reboots = false, timeoutMs = 0 } = plan.own ?? {};
-  const units = [...plan.units, ...plan.takesAlong].filter(
-    (unit) => serviceOf(action, unit) && isRunning(factsIn(before, unit)),
+  const { reboots = false, timeoutMs = 0 } = plan.customCommand ?? {};
+  const units = [...plan.units, ...plan.propagatesTo].filter(
+    (unit) => serviceOf(action, unit) && isRunning(readableUnitIn(snapshotBefore, unit)),
   );
   const health = healthGoal(action, units, '');
   const successText = reboots ? 'rebooted' : 'exit 0';
@@ -231,7 +231,7 @@ export const ownCommandGoal = (action: SentAction): Goal => {
     units: [node, ...units],
     statusOf: (name, observed) => {
       const { snapshot } = observed;
-      if (reboots && (snapshot?.bootId === undefined || !isNewBoot(snapshot, before)))
+      if (reboots && (snapshot?.bootId === undefined || !isNewBoot(snapshot, snapshotBefore)))
         return name === node ? pending('timeout', 'not back with a new boot') : REACHED;
       const status = name === node ? REACHED : health.statusOf(name, observed);
       return status.outcome === 'succeeded' ? status : { ...status, outcome: 'not-healthy', isFinal: false };

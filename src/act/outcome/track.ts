@@ -11,21 +11,22 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { withInvocations } from '../../model/invocations.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { formatAge, sentenceList } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasJob, isDownForGood } from '../../model/unit.ts';
+import { hasJob, isDownForGood } from '../../model/unit-state.ts';
 import { awaitFacts, IDLE } from './await-facts.ts';
 import {
   ABANDONED,
   type ActionEnd,
   type Goal,
+  type GoalEvidence,
   type LostResult,
-  type Observed,
   type SentAction,
   type UnitStatus,
 } from './goal.ts';
 import { GOALS } from './goals.ts';
-import { factsIn, isNewRun, runState } from './unit-status.ts';
+import { isNewRun, readableUnitIn, runState } from './unit-status.ts';
 
 export type TrackedAction = SentAction & {
   /** Monotonic time at which the command was sent, ms. */
@@ -92,7 +93,7 @@ type GoalWatch = {
 
 /** The state of a goal's units at one moment. */
 type GoalSample = {
-  readonly observed: Observed;
+  readonly observed: GoalEvidence;
   readonly statuses: readonly NamedStatus[];
   /** Monotonic time, ms. */
   readonly nowMs: number;
@@ -107,8 +108,11 @@ const isUnsuccessful = ({ outcome }: UnitStatus): boolean => outcome !== 'succee
 
 const suspendsTimeout = (status: UnitStatus): boolean => status.suspendsTimeout === true;
 
-const reportNewRuns = ({ plan, before, onRuns }: TrackedAction, units: readonly UnitFacts[]): void => {
-  const startedUnits = units.filter((unit) => isNewRun(unit, factsIn(before, unit.unit)));
+const reportNewRuns = (
+  { plan, snapshotBefore, onRuns }: TrackedAction,
+  units: readonly UnitFacts[],
+): void => {
+  const startedUnits = units.filter((unit) => isNewRun(unit, readableUnitIn(snapshotBefore, unit.unit)));
   if (verbs[plan.verb].needsHealth && startedUnits.length > 0)
     onRuns(new Map(startedUnits.map(({ unit, invocation = '' }) => [unit, invocation])));
 };
@@ -116,14 +120,15 @@ const reportNewRuns = ({ plan, before, onRuns }: TrackedAction, units: readonly 
 /** Reads the units from the polls since `sinceMs`, reports their new runs, and notes any sign that the command ran. */
 const takeSample = (watch: GoalWatch, sinceMs: number): GoalSample => {
   const { action, goal } = watch;
-  const { options, plan, before } = action;
+  const { options, plan, snapshotBefore } = action;
   const cluster = options.cluster();
   const lastSnapshot = cluster.facts.units.get(plan.target.node);
   const snapshot = lastSnapshot !== undefined && lastSnapshot.atMs >= sinceMs ? lastSnapshot : undefined;
-  const units = goal.units.flatMap((name) => factsIn(snapshot, name) ?? []);
+  const units = goal.units.flatMap((name) => readableUnitIn(snapshot, name) ?? []);
   reportNewRuns(action, units);
   watch.hasCommandRun ||=
-    before !== undefined && units.some((unit) => goal.showsEffect(unit, factsIn(before, unit.unit)));
+    snapshotBefore !== undefined &&
+    units.some((unit) => goal.showsEffect(unit, readableUnitIn(snapshotBefore, unit.unit)));
 
   const observed = { cluster, snapshot, sinceMs };
   const statuses = goal.units.map((name): NamedStatus => ({ name, ...goal.statusOf(name, observed) }));
@@ -155,10 +160,13 @@ const finalResult = (
   { action, goal, streak, hasCommandRun }: GoalWatch,
   { nowMs, observed, statuses }: GoalSample,
 ): ActionEnd | Goal => {
-  const { lost, sentAtMs } = action;
+  const { lostResult, sentAtMs } = action;
   if (streak !== undefined) return goal.conclude(nowMs - sentAtMs, observed);
-  if (hasCommandRun || lost === undefined) return missedGoal(goal, statuses.filter(isUnsuccessful));
-  return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; no sign that it ran` };
+  if (hasCommandRun || lostResult === undefined) return missedGoal(goal, statuses.filter(isUnsuccessful));
+  return {
+    outcome: lostResult.timedOut ? 'timeout' : 'unknown',
+    message: `${lostResult.why}; no sign that it ran`,
+  };
 };
 
 const lostResultText = ({ exitCode, why }: LostResult): string =>
@@ -169,7 +177,7 @@ const reportProgress = ({ action, goal }: GoalWatch, statuses: readonly NamedSta
   const doneCount = statuses.filter(({ isFinal }) => isFinal).length;
   const firstPending = statuses.find(({ isFinal }) => !isFinal);
   const parts: string[] = [];
-  if (action.lost !== undefined) parts.push(`${lostResultText(action.lost)}, checking`);
+  if (action.lostResult !== undefined) parts.push(`${lostResultText(action.lostResult)}, checking`);
   if (statuses.length > 1) parts.push(`${doneCount} of ${statuses.length} done`);
   if (firstPending !== undefined) parts.push(statusText(goal, [firstPending]));
   action.onProgress(parts.join('; '), `${firstPending?.name} ${firstPending?.stage ?? firstPending?.detail}`);
@@ -179,7 +187,7 @@ const reportProgress = ({ action, goal }: GoalWatch, statuses: readonly NamedSta
 const decide = (watch: GoalWatch, sample: GoalSample): Decision => {
   const { action, goal, streak } = watch;
   const { statuses } = sample;
-  const hasTimedOut = action.options.clock.served() - watch.timeoutFromMs >= timeLimitMs(watch, statuses);
+  const hasTimedOut = action.options.clock.activeMs() - watch.timeoutFromMs >= timeLimitMs(watch, statuses);
 
   if (streak !== undefined && goal.stableMs !== undefined) {
     const hasLasted = sample.nowMs - streak.fromMs >= goal.stableMs;
@@ -202,19 +210,19 @@ const decide = (watch: GoalWatch, sample: GoalSample): Decision => {
 
 /** Resolves with the result of the action, or with the goal that follows this one. */
 export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<ActionEnd | Goal> => {
-  const { options, plan, lost, signal } = action;
+  const { options, plan, lostResult, signal } = action;
   const watch: GoalWatch = {
     action,
     goal,
-    timeoutFromMs: options.clock.served(),
+    timeoutFromMs: options.clock.activeMs(),
     // A reboot is expected to close the connection, and its goal requires a new boot id as evidence.
-    hasCommandRun: lost === undefined || plan.own?.reboots === true,
+    hasCommandRun: lostResult === undefined || plan.customCommand?.reboots === true,
   };
   const source = { ...options, signal, pollNow: () => options.pollNow(plan.target.node) };
   const end = await awaitFacts<ActionEnd | Goal>(source, action.sinceMs, (sinceMs) => {
     const sample = takeSample(watch, sinceMs);
     watch.streak = nextStreak(watch, sample);
-    if (sample.statuses.some(suspendsTimeout)) watch.timeoutFromMs = options.clock.served();
+    if (sample.statuses.some(suspendsTimeout)) watch.timeoutFromMs = options.clock.activeMs();
     return decide(watch, sample);
   });
   return end === 'cancelled' ? ABANDONED : end;
@@ -224,26 +232,33 @@ export const awaitGoal = async (action: TrackedAction, goal: Goal): Promise<Acti
 const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => {
   const snapshot = options.cluster().facts.units.get(plan.target.node);
   if (!verbs[plan.verb].needsHealth || snapshot === undefined || snapshot.atMs < sinceMs) return '';
-  const stoppedUnits = [...(plan.own ? plan.units : []), ...plan.takesAlong, ...plan.leavesStopped].filter(
-    (name) => {
-      const unit = factsIn(snapshot, name);
-      if (unit === undefined || !isDownForGood(unit)) return false;
-      return plan.leavesStopped.includes(name) || runState(options.topology, unit) !== 'done';
-    },
-  );
+  const stoppedUnits = [
+    ...(plan.customCommand ? plan.units : []),
+    ...plan.propagatesTo,
+    ...plan.leavesStopped,
+  ].filter((name) => {
+    const unit = readableUnitIn(snapshot, name);
+    if (unit === undefined || !isDownForGood(unit)) return false;
+    return plan.leavesStopped.includes(name) || runState(options.topology, unit) !== 'done';
+  });
   return stoppedUnits.length === 0 ? '' : `; still stopped: ${sentenceList(stoppedUnits.map(unitLabel))}`;
 };
 
 /**
  * A wrapper script may exit with 0 although its work has failed. Resolves with its last message if that is an error.
  */
-const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Promise<string | undefined> => {
-  const unit = factsIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
-  const connection = options.links.link(plan.target.node);
+const errorAtExit = async ({
+  options,
+  plan,
+  snapshotBefore,
+  signal,
+}: TrackedAction): Promise<string | undefined> => {
+  const unit = readableUnitIn(options.cluster().facts.units.get(plan.target.node), plan.unit);
+  const connection = options.connections.connection(plan.target.node);
   const hasRun =
     unit !== undefined &&
     (unit.type === 'oneshot' || plan.isJob) &&
-    isNewRun(unit, factsIn(before, plan.unit));
+    isNewRun(unit, readableUnitIn(snapshotBefore, plan.unit));
   if (!hasRun || hasJob(unit) || connection === undefined) return undefined;
   // The journal is queried, because the live feed of log lines may lag.
   const log = await options.inspect?.(connection, [unit.id ?? unit.unit], { signal });
@@ -255,19 +270,24 @@ const errorAtExit = async ({ options, plan, before, signal }: TrackedAction): Pr
 };
 
 /** Resolves with the verified result of the action, or as `cancelled` when the signal aborts. Never rejects. */
-export const track = async (action: TrackedAction): Promise<ActionEnd> => {
-  const { plan, lost } = action;
+export const trackAction = async (action: TrackedAction): Promise<ActionEnd> => {
+  const { plan, lostResult } = action;
   // A custom command leaves no trace in systemd, unless it reboots the node.
-  if (lost !== undefined && plan.own?.reboots === false)
-    return { outcome: lost.timedOut ? 'timeout' : 'unknown', message: `${lost.why}; its end is not known` };
+  if (lostResult !== undefined && plan.customCommand?.reboots === false)
+    return {
+      outcome: lostResult.timedOut ? 'timeout' : 'unknown',
+      message: `${lostResult.why}; its end is not known`,
+    };
   let end: ActionEnd | Goal = GOALS[plan.verb](action);
   while (!('outcome' in end)) end = await awaitGoal(action, end);
   if (end.outcome === 'cancelled' || end.outcome === 'unknown') return end;
   const error = end.outcome === 'succeeded' ? await errorAtExit(action) : undefined;
   if (error !== undefined)
     return { outcome: 'unverified', message: `exited with 0, but its last log line is an error: ${error}` };
-  if (lost === undefined || end.outcome !== 'succeeded' || plan.own)
+  if (lostResult === undefined || end.outcome !== 'succeeded' || plan.customCommand)
     return { ...end, message: `${end.message}${stillStoppedText(action)}` };
-  const problem = lost.exitCode ? `systemctl ended with ${lost.why}` : 'the ssh connection was lost';
+  const problem = lostResult.exitCode
+    ? `systemctl ended with ${lostResult.why}`
+    : 'the ssh connection was lost';
   return { ...end, message: `${end.message}, although ${problem}${stillStoppedText(action)}` };
 };

@@ -3,11 +3,11 @@
  * unit, which systemd identifies by an InvocationID. Pure.
  */
 
-import { ownVerdict, stillSplit } from '../../diagnose/health/split.ts';
+import { remainingSplitText, verdictIgnoringSplit } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
-import { missingUnit } from '../../diagnose/steps/obstacles.ts';
-import { whySkipped } from '../../diagnose/steps/start-warnings.ts';
+import { failedRequirementObstacle } from '../../diagnose/steps/obstacles.ts';
+import { skipReasonText } from '../../diagnose/steps/start-warnings.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, passesChecks } from '../../model/lookup.ts';
@@ -25,11 +25,11 @@ import {
   isStartDone,
   isUnreadable,
   isUp,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { failed, pending, REACHED, type SentAction, type UnitStatus } from './goal.ts';
 
 /** Returns the unit's state in the snapshot; undefined if the snapshot lacks it or systemctl could not show it. */
-export const factsIn = (snapshot: NodeUnits | undefined, name: UnitName): UnitFacts | undefined =>
+export const readableUnitIn = (snapshot: NodeUnits | undefined, name: UnitName): UnitFacts | undefined =>
   snapshot?.units.find((one) => one.unit === name && !isUnreadable(one));
 
 /** Whether the unit has an InvocationID that it did not have `before`. */
@@ -53,8 +53,8 @@ export const failureText = (unit: UnitFacts): string =>
   ['failed', resultText(unit)].filter(Boolean).join(', ');
 
 const whyNotStarted = ({ options, plan }: SentAction, unit: UnitFacts): string =>
-  whySkipped(unit, plan.skips) ??
-  missingUnit(options.cluster().facts, plan.target.node, unit.unit)?.why ??
+  skipReasonText(unit, plan.skips) ??
+  failedRequirementObstacle(options.cluster().facts, plan.target.node, unit.unit)?.why ??
   `${hasFailed(unit) ? 'it failed too often' : 'its job was cancelled'}, or a unit that it requires did not start`;
 
 /**
@@ -68,7 +68,7 @@ export const runStatus = (action: SentAction, unit: UnitFacts, hasStarted: boole
   }
   if (!hasStarted) {
     // If the command has run and left neither a job nor a new run, there will be no run.
-    return action.lost === undefined && isOutOfService(unit)
+    return action.lostResult === undefined && isOutOfService(unit)
       ? failed(`systemd did not start it: ${whyNotStarted(action, unit)}`)
       : pending('timeout', isUp(unit) ? 'not restarted yet' : 'not started yet');
   }
@@ -105,8 +105,8 @@ export const healthStatus = (
   if (polledAtMs < sinceMs) return pending('unknown', 'no health check since the command');
   const { verdict, reason } = instance;
   const outcome = verdict === 'unknown' ? 'unknown' : 'not-healthy';
-  // Failing requests may have another cause than the action, so `withRequests` compares them with those before it.
-  if (ownVerdict(instance) !== 'ok' && !passesChecks(instance)) {
+  // Failing requests may have another cause than the action, so `createRequestVerifier` compares them with those before it.
+  if (verdictIgnoringSplit(instance) !== 'ok' && !passesChecks(instance)) {
     const detail = [verdict, reasonText(reason)].filter(Boolean).join(', ');
     return { ...pending(outcome, detail), stage: `${verdict} ${reason?.kind}` };
   }
@@ -120,7 +120,7 @@ export const healthStatus = (
 /** Returns a suffix such as "; flaredb: two leaders still: node01, node02" for each service with a split brain. */
 export const splitBrainText = ({ services }: Cluster, names: readonly ServiceName[]): string =>
   names
-    .map((name) => ({ name, conflict: stillSplit(services.get(name)) }))
+    .map((name) => ({ name, conflict: remainingSplitText(services.get(name)) }))
     .filter(({ conflict }) => conflict !== '')
     .map(({ name, conflict }) => `; ${names.length === 1 ? '' : `${name}: `}${conflict}`)
     .join('');

@@ -16,7 +16,7 @@ import {
   personOf,
   recordedPlan,
   type Writer,
-} from '../audit/model.ts';
+} from '../audit/records.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 
@@ -36,22 +36,22 @@ const MAX_AGE_MS = 3_600_000;
 /** A console on another machine cannot be checked, and is assumed to watch its action for this long. */
 const OTHER_HOST_MS = 600_000;
 
-type Progress = Pick<Action, 'phase' | 'words' | 'outcome' | 'endedAtMs' | 'runs'>;
+type Progress = Pick<Action, 'phase' | 'message' | 'outcome' | 'endedAtMs' | 'runs'>;
 
 /** Returns what is known of another console's action. `host` is this machine, whose processes can be checked. */
 const progressOf = ({ atMs, user, writer, end }: AuditEntry, host: string, nowMs: number): Progress => {
   if (end !== undefined) {
     // The file is untrusted, and may hold any word as the outcome.
     const outcome = ACTION_OUTCOMES.find((candidate) => candidate === end.outcome) ?? 'unknown';
-    return { phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
+    return { phase: 'done', endedAtMs: end.atMs, outcome, message: end.message, runs: end.runs };
   }
   const consoleLabel = `(pid ${writer?.pid}, ${personOf(user)})`;
   if (writer?.host === host && isRunning(writer.pid, writer.start))
-    return { phase: 'watching', words: `running in another console ${consoleLabel}` };
+    return { phase: 'watching', message: `running in another console ${consoleLabel}` };
   if (writer !== undefined && writer.host !== host && nowMs - atMs < OTHER_HOST_MS)
-    return { phase: 'watching', words: `may still run from ${writer.host} ${consoleLabel}` };
+    return { phase: 'watching', message: `may still run from ${writer.host} ${consoleLabel}` };
   const message = 'outcome not known: its console recorded no result';
-  return { phase: 'done', endedAtMs: nowMs, outcome: 'unknown', words: message };
+  return { phase: 'done', endedAtMs: nowMs, outcome: 'unknown', message };
 };
 
 /** Starts watching at once. A missing file is not an error. */
@@ -72,8 +72,8 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
     if (!isOpen && !reportedMessages.has(id)) return;
     if (!isVerb(verb) || !isOfCluster(entry, inventory) || isSameWriter(writer, self)) return;
     const progress = progressOf(entry, self.host, clock.now());
-    if (reportedMessages.get(id) === progress.words) return;
-    reportedMessages.set(id, progress.words);
+    if (reportedMessages.get(id) === progress.message) return;
+    reportedMessages.set(id, progress.message);
     const plan = recordedPlan(entry, verb, topology);
     options.onAction({ id, plan, from: personOf(entry.user), startedAtMs: atMs, ...progress });
   };

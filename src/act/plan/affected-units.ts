@@ -4,9 +4,9 @@
  * plasmatop's description of the services and first-boot steps of the cluster. Pure.
  */
 
-import { deadUnits, fileObstacle } from '../../diagnose/health/units-to-start.ts';
-import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
+import { fileObstacle, predictBringUp } from '../../diagnose/health/units-to-start.ts';
+import type { ActionRequest, PendingJob, Plan, UnitLeftDown, Verb } from '../../model/action.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
@@ -14,7 +14,6 @@ import { loadFault } from '../../model/load-faults.ts';
 import { instanceAt, isSystemdSilent } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts, UnitSettings } from '../../model/observation.ts';
 import {
-  closure,
   mainServices,
   ownerOfUnit,
   requiredBy,
@@ -22,20 +21,27 @@ import {
   serviceByName,
   serviceByUnit,
   stepByName,
+  transitiveClosure,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { hasUnit, isPattern, isUserUnit, unitNames, unitsThere } from '../../model/topology/service-units.ts';
+import {
+  expandUnitPatterns,
+  hasUnit,
+  isUnitGlob,
+  isUserUnit,
+  unitNames,
+} from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   hasJob,
-  inService,
   isDisabled,
   isDownForGood,
   isFailing,
-  isForgotten,
-  isOnCall,
+  isUnloadedAndIdle,
   unitIn,
-} from '../../model/unit.ts';
+  withoutUnloadedUnits,
+} from '../../model/unit-state.ts';
 import { isOffered } from './eligibility.ts';
 
 /** A requested action, with what is known about the node on which it would run. */
@@ -44,13 +50,13 @@ export type ActionContext = ActionRequest & {
   /** The cluster's topology, with the unit names that this node uses. */
   readonly topology: Topology;
   /** The node's entry in the inventory; undefined if there is no node of that name. */
-  readonly known: ClusterNode | undefined;
+  readonly clusterNode: ClusterNode | undefined;
   /** The newest systemd snapshot of that node. */
   readonly snapshot: NodeUnits | undefined;
 };
 
 /** What is known about the node on which an action runs. */
-export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'> & {
+export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'clusterNode' | 'snapshot'> & {
   readonly node: NodeName;
   /**
    * The settings of the node's units. They are undefined until a plan is first shown, and are always read before a
@@ -60,32 +66,37 @@ export type NodeFacts = Pick<ActionContext, 'cluster' | 'topology' | 'known' | '
 };
 
 /** Returns the newest systemd state of a unit; for a service of several units, that of the one deciding its health. */
-export const newestFacts = (
-  { cluster, topology, known, snapshot }: Pick<ActionContext, 'cluster' | 'topology' | 'known' | 'snapshot'>,
+export const newestUnitFacts = (
+  {
+    cluster,
+    topology,
+    clusterNode,
+    snapshot,
+  }: Pick<ActionContext, 'cluster' | 'topology' | 'clusterNode' | 'snapshot'>,
   name: UnitName,
 ): UnitFacts | undefined => {
   const service = serviceByUnit(topology, name)?.name ?? '';
-  return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: known?.name ?? '' })?.unit;
+  return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: clusterNode?.name ?? '' })?.unit;
 };
 
 export type AffectedUnits = Pick<
   Plan,
-  'units' | 'takesAlong' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'
+  'units' | 'propagatesTo' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'
 >;
 
 const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined && isDownForGood(unit);
 
 /** Whether the unit is inactive until a timer or a socket starts it. */
-const awaitsTrigger = (unit: UnitFacts | undefined): boolean => unit !== undefined && isOnCall(unit);
+const awaitsTrigger = (unit: UnitFacts | undefined): boolean => unit !== undefined && awaitsActivation(unit);
 
-const watchedOnNode = ({ topology, known, snapshot }: ActionContext): readonly UnitName[] =>
-  known === undefined ? [] : watchedUnits(topology, known, snapshot);
+const watchedOnNode = ({ topology, clusterNode, snapshot }: ActionContext): readonly UnitName[] =>
+  clusterNode === undefined ? [] : watchedUnits(topology, clusterNode, snapshot);
 
 /** Leaves out the units of services and steps that the node does not run. */
-const installedOnNode = ({ topology, known }: ActionContext, names: readonly UnitName[]): UnitName[] =>
+const installedOnNode = ({ topology, clusterNode }: ActionContext, names: readonly UnitName[]): UnitName[] =>
   names.filter((name) => {
     const owner = ownerOfUnit(topology, name);
-    return owner === undefined || (known !== undefined && runsOn(owner, known));
+    return owner === undefined || (clusterNode !== undefined && runsOn(owner, clusterNode));
   });
 
 /** Returns why systemd would not start the unit at boot either; undefined if it would. */
@@ -94,7 +105,7 @@ const startObstacle = (unit: UnitFacts): string | undefined =>
 
 type FactsOf = (unit: UnitName) => UnitFacts | undefined;
 /** The units that a command names, and those that it leaves down because they cannot start. */
-type CommandUnits = { readonly units: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
+type CommandUnits = { readonly units: readonly UnitName[]; readonly leftDown: readonly UnitLeftDown[] };
 
 /** Returns the units that the verb applies to when the target is a whole node, in the topology's order. */
 const commandUnitsForNode = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
@@ -120,7 +131,7 @@ const commandUnitsForNode = (input: ActionContext, factsOf: FactsOf): CommandUni
 /** Whether one of a service's several units needs the verb. A restart applies to the units that do not run. */
 const needsVerb = (verb: Verb, unit: UnitFacts | undefined): boolean => {
   if (unit === undefined) return false;
-  if (verbs[verb].fits !== undefined) return isOffered(verb, unit);
+  if (verbs[verb].requiredState !== undefined) return isOffered(verb, unit);
   return isFailing(unit) || (verb === 'restart' && isDownForGood(unit));
 };
 
@@ -135,8 +146,8 @@ const startableUnits = (units: readonly UnitName[], factsOf: FactsOf): readonly 
 
 /** Leaves out the units that systemd has unloaded, unless the verb starts them or no other unit is left. */
 const withoutUnloaded = (verb: Verb, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
-  if (verbs[verb].fits === 'down') return units;
-  const loadedUnits = inService(units.flatMap((name) => factsOf(name) ?? []));
+  if (verbs[verb].requiredState === 'down') return units;
+  const loadedUnits = withoutUnloadedUnits(units.flatMap((name) => factsOf(name) ?? []));
   return units.filter((name) => factsOf(name) === undefined || loadedUnits.some(({ unit }) => unit === name));
 };
 
@@ -148,7 +159,7 @@ const commandUnitsForService = (
 ): CommandUnits => {
   const service = serviceByName(topology, name);
   const existingUnits =
-    service === undefined ? [`${name}.service`] : unitsThere(unitNames(service), snapshot);
+    service === undefined ? [`${name}.service`] : expandUnitPatterns(unitNames(service), snapshot);
   const loadedUnits = withoutUnloaded(verb, existingUnits, factsOf);
   const units = verbs[verb].needsHealth ? startableUnits(loadedUnits, factsOf) : loadedUnits;
   const unitsNeedingVerb =
@@ -157,14 +168,14 @@ const commandUnitsForService = (
 };
 
 const commandUnitsOf = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
-  const { topology, target, known, snapshot } = input;
-  if (isAdHoc(input.own)) return { units: [], leftDown: [] };
+  const { topology, target, clusterNode, snapshot } = input;
+  if (isAdHoc(input.customCommand)) return { units: [], leftDown: [] };
   const commandServices = topology.services.filter(
-    ({ name }) => input.own?.services.includes(name) && known?.services.includes(name),
+    ({ name }) => input.customCommand?.services.includes(name) && clusterNode?.services.includes(name),
   );
   // A custom command may touch every unit of every service that it is for.
   if (commandServices.length > 0)
-    return { units: unitsThere(commandServices.flatMap(unitNames), snapshot), leftDown: [] };
+    return { units: expandUnitPatterns(commandServices.flatMap(unitNames), snapshot), leftDown: [] };
   switch (target.kind) {
     case 'instance':
       return commandUnitsForService(input, target.service, factsOf);
@@ -181,7 +192,7 @@ const pulledInUnits = (
   units: readonly UnitName[],
   factsOf: FactsOf,
 ): readonly UnitName[] => {
-  const stoppedDependencies = closure(units, (name) => {
+  const stoppedDependencies = transitiveClosure(units, (name) => {
     const { requires = [], wants = [] } = ownerOfUnit(input.topology, name) ?? {};
     // A unit that is up is left out: it already has what it needs, or does not get it through this start.
     return installedOnNode(input, [...requires, ...wants]).filter((other) => isStopped(factsOf(other)));
@@ -193,10 +204,10 @@ const pulledInUnits = (
  * Returns all units that the action starts in addition to those it names. A restart pulls in stopped dependencies as a
  * start does, but its plan does not list them in `starts`, because its success does not depend on them.
  */
-export const startedBy = (input: ActionContext & AffectedUnits): readonly UnitName[] => [
+export const unitsStartedBy = (input: ActionContext & AffectedUnits): readonly UnitName[] => [
   ...input.starts,
   ...(verbs[input.verb].needsHealth
-    ? pulledInUnits(input, input.units, (unit) => newestFacts(input, unit))
+    ? pulledInUnits(input, input.units, (unit) => newestUnitFacts(input, unit))
     : []),
 ];
 
@@ -204,9 +215,9 @@ export const startedBy = (input: ActionContext & AffectedUnits): readonly UnitNa
 const dependantsOf = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
   const isOnNode = (unit: UnitName): boolean => installedOnNode(input, [unit]).length > 0;
   const requiringUnits = units.flatMap((unit) => requiredBy(input.topology, unit, isOnNode));
-  return unitsThere([...new Set(requiringUnits)], input.snapshot).filter((name) => {
+  return expandUnitPatterns([...new Set(requiringUnits)], input.snapshot).filter((name) => {
     const unit = unitIn(input.snapshot, name);
-    return !units.includes(name) && !(unit !== undefined && isForgotten(unit));
+    return !units.includes(name) && !(unit !== undefined && isUnloadedAndIdle(unit));
   });
 };
 
@@ -226,19 +237,19 @@ const pendingJobsOf = (snapshot: NodeUnits | undefined, units: readonly UnitName
 
 /** Returns the units that a bring-up (a start of the node's boot target) starts, and those that it leaves down. */
 const bringUpUnits = (
-  { cluster: { facts }, topology, verb, known, snapshot }: ActionContext,
+  { cluster: { facts }, topology, verb, clusterNode, snapshot }: ActionContext,
   factsOf: FactsOf,
   { leftDown }: CommandUnits,
 ): Pick<AffectedUnits, 'starts' | 'leftDown'> => {
-  if (verb !== 'bring-up' || known === undefined) return { starts: [], leftDown };
+  if (verb !== 'bring-up' || clusterNode === undefined) return { starts: [], leftDown };
   // While systemd does not answer, the snapshot does not say what is down.
-  if (!isSystemdSilent(facts.links.get(known.name)))
+  if (!isSystemdSilent(facts.connections.get(clusterNode.name)))
     return snapshot === undefined
       ? { starts: [], leftDown }
-      : deadUnits(topology, known, snapshot, facts.conditions.get(known.name));
-  const starts = watchedUnits(topology, known, snapshot).filter((unit) => {
+      : predictBringUp(topology, clusterNode, snapshot, facts.conditions.get(clusterNode.name));
+  const starts = watchedUnits(topology, clusterNode, snapshot).filter((unit) => {
     // The result could not be verified for user units and for name patterns.
-    if (isUserUnit(unit) || isPattern(unit)) return false;
+    if (isUserUnit(unit) || isUnitGlob(unit)) return false;
     const unitFacts = factsOf(unit);
     return unitFacts === undefined || startObstacle(unitFacts) === undefined;
   });
@@ -251,19 +262,19 @@ export const affectedUnitsOf = (input: ActionContext): AffectedUnits => {
   const spec = verbs[verb];
   const factsOf: FactsOf = (name) => unitIn(snapshot, name);
   const commandUnits = commandUnitsOf(input, factsOf);
-  const dependantUnits = spec.takesAlong || spec.pullsIn ? dependantsOf(input, commandUnits.units) : [];
+  const dependantUnits = spec.propagatesTo || spec.pullsIn ? dependantsOf(input, commandUnits.units) : [];
   const leavesStopped = dependantUnits.filter((unit) => isStopped(factsOf(unit)));
   const isActive = (unit: UnitName): boolean =>
     !leavesStopped.includes(unit) && !awaitsTrigger(factsOf(unit));
-  const takesAlong = spec.takesAlong ? dependantUnits.filter(isActive) : [];
+  const propagatesTo = spec.propagatesTo ? dependantUnits.filter(isActive) : [];
   const bringUp = bringUpUnits(input, factsOf, commandUnits);
   const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : bringUp.starts;
   return {
     units: commandUnits.units,
-    takesAlong,
+    propagatesTo,
     leavesStopped: spec.leavesDown ? [] : leavesStopped,
     starts,
     leftDown: bringUp.leftDown,
-    pending: pendingJobsOf(snapshot, [...commandUnits.units, ...takesAlong, ...starts]),
+    pending: pendingJobsOf(snapshot, [...commandUnits.units, ...propagatesTo, ...starts]),
   };
 };

@@ -5,9 +5,9 @@
  */
 
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { staysDownFor } from '../../diagnose/steps/start-warnings.ts';
-import type { OwnCommand } from '../../model/action.ts';
-import { isAdHoc, isBuiltInReboot } from '../../model/actions/own-command.ts';
+import { predictedRestartFailure } from '../../diagnose/steps/start-warnings.ts';
+import type { CustomCommand } from '../../model/action.ts';
+import { isAdHoc, isBuiltInReboot } from '../../model/actions/custom-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
 import {
@@ -19,8 +19,8 @@ import {
 import { isJobType, propagate } from '../../model/propagation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { asWatched, isDownForGood, isOnCall, unitIn } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, type NodeFacts, startedBy } from './affected-units.ts';
+import { awaitsActivation, isDownForGood, unitIn, withWatchedAlias } from '../../model/unit-state.ts';
+import { type ActionContext, type AffectedUnits, type NodeFacts, unitsStartedBy } from './affected-units.ts';
 import { rebootChanges } from './reboot.ts';
 import { unitList } from './unit-names.ts';
 
@@ -31,9 +31,9 @@ export type ChangeSet = NodeFacts & { readonly changes: readonly PlannedChange[]
 const currentSettings = ({ cluster, target, snapshot, verb }: ActionContext): NodeFacts['settings'] => {
   const storedSettings = cluster.facts.unitSettings.get(target.node);
   // Without D-Bus, the settings cannot be read, and a bring-up is the action that starts D-Bus again.
-  const startsBus = verb === 'bring-up' && isSystemdSilent(cluster.facts.links.get(target.node));
+  const startsBus = verb === 'bring-up' && isSystemdSilent(cluster.facts.connections.get(target.node));
   if (storedSettings === undefined || startsBus) return undefined;
-  const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
+  const watchedName = (unit: string): UnitName => withWatchedAlias(snapshot, { unit }).unit;
   // A restart does not follow `PropagatesStopTo=` in systemd 252. It does in 257.
   const ignoresStopPropagation =
     verbs[verb].change === 'restart' && Number.parseInt(snapshot?.systemdVersion ?? '', 10) <= 252;
@@ -43,7 +43,7 @@ const currentSettings = ({ cluster, target, snapshot, verb }: ActionContext): No
       .map((unitSettings) => {
         const facts = unitIn(snapshot, unitSettings.unit);
         const isActive =
-          facts === undefined ? unitSettings.isActive : !isDownForGood(facts) && !isOnCall(facts);
+          facts === undefined ? unitSettings.isActive : !isDownForGood(facts) && !awaitsActivation(facts);
         const values = new Map(
           [...unitSettings.values].map(([name, items]) => [name, items.map(watchedName)]),
         );
@@ -60,8 +60,8 @@ const topologyChanges = (context: ActionContext, affected: AffectedUnits): reado
     [...new Set(units)].map((unit): UnitChange => ({ kind, node: context.target.node, unit, origin }));
   return [
     ...changesOf(affected.units, change, 'named'),
-    ...changesOf(affected.takesAlong, change === 'kill' ? 'stop' : change, 'topology'),
-    ...changesOf(startedBy({ ...context, ...affected }), 'start', 'topology'),
+    ...changesOf(affected.propagatesTo, change === 'kill' ? 'stop' : change, 'topology'),
+    ...changesOf(unitsStartedBy({ ...context, ...affected }), 'start', 'topology'),
   ];
 };
 
@@ -111,8 +111,8 @@ const systemctlChanges = (
 
 /** A custom command may do anything. Unless it is ad hoc, it is forecast as a reboot or as a restart of its services. */
 const commandChanges = (
-  command: OwnCommand,
-  { units, takesAlong }: AffectedUnits,
+  command: CustomCommand,
+  { units, propagatesTo }: AffectedUnits,
   facts: NodeFacts,
 ): readonly PlannedChange[] => {
   if (isBuiltInReboot(command)) return rebootChanges(facts);
@@ -121,7 +121,7 @@ const commandChanges = (
     return [{ kind: 'unknown', node, description: 'The effect of this command is unknown.' }];
   const assumedChanges = command.reboots
     ? rebootChanges(facts)
-    : [...units, ...takesAlong].map(
+    : [...units, ...propagatesTo].map(
         (unit): UnitChange => ({ kind: 'restart', node, unit, origin: 'custom-command' }),
       );
   const description = `${command.name} is a custom command, whose effect is not predicted`;
@@ -135,15 +135,24 @@ const withStartObstacle = ({ cluster, topology, node }: NodeFacts, change: Plann
   const isMeantToRun = change.origin === 'named' || serviceByUnit(topology, change.unit) !== undefined;
   const condition = isMeantToRun && cluster.facts.conditions.get(node)?.get(change.unit);
   if (condition) return { ...change, staysDown: `${condition} is not met` };
-  const failure = staysDownFor(cluster, node, change.unit);
+  const failure = predictedRestartFailure(cluster, node, change.unit);
   return failure === undefined ? change : { ...change, staysDown: `it ${reasonText(failure)}` };
 };
 
 /** Returns everything that the action changes. `affected` has the units that the topology ties to it. */
 export const changeSetOf = (context: ActionContext, affected: AffectedUnits): ChangeSet => {
-  const { cluster, topology, known, snapshot, target, own } = context;
-  const facts = { cluster, topology, known, snapshot, node: target.node, settings: currentSettings(context) };
-  const changes = own ? commandChanges(own, affected, facts) : systemctlChanges(context, affected, facts);
+  const { cluster, topology, clusterNode, snapshot, target, customCommand } = context;
+  const facts = {
+    cluster,
+    topology,
+    clusterNode,
+    snapshot,
+    node: target.node,
+    settings: currentSettings(context),
+  };
+  const changes = customCommand
+    ? commandChanges(customCommand, affected, facts)
+    : systemctlChanges(context, affected, facts);
   return { ...facts, changes: changes.map((change) => withStartObstacle(facts, change)) };
 };
 
@@ -161,7 +170,7 @@ export const withUnitsToVerify = (
     verb === 'start' ? polledUnits('start').filter((unit) => serviceByUnit(topology, unit)) : [];
   return {
     ...affected,
-    takesAlong: [...affected.takesAlong, ...polledUnits(verbs[verb].leavesDown ? 'stop' : 'restart')],
+    propagatesTo: [...affected.propagatesTo, ...polledUnits(verbs[verb].leavesDown ? 'stop' : 'restart')],
     starts: [...affected.starts, ...startedServiceUnits],
   };
 };

@@ -7,8 +7,15 @@ import type { ActionTarget, Verb } from '../../model/action.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { awaitsAutoRestart, hasFailed, isActivating, isRecurring, isUp, unitIn } from '../../model/unit.ts';
-import { askGuard } from './steps.ts';
+import {
+  awaitsAutoRestart,
+  hasFailed,
+  isActivating,
+  isTriggeredOneshot,
+  isUp,
+  unitIn,
+} from '../../model/unit-state.ts';
+import { runGuard } from './steps.ts';
 
 /** `why` explains the choice to the operator, and is absent if the verb is the requested one. */
 export type ChosenVerb = { readonly verb: Verb; readonly why?: string };
@@ -26,17 +33,17 @@ const BRING_UP: ChosenVerb = {
 /** Returns the verb that suits the target better than the requested one, if there is one. */
 const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): ChosenVerb | undefined => {
   const unit = subjectUnit(cluster, target);
-  const isJob = unit !== undefined && isRecurring(unit);
+  const isJob = unit !== undefined && isTriggeredOneshot(unit);
   if (requested === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
   if (requested !== 'start') return undefined;
   if (target.kind === 'node') {
     // The boot target leaves a failed service down. A start by name resets it first.
-    const { context, affected } = askGuard(cluster, { verb: 'start', target });
+    const { context, affected } = runGuard(cluster, { verb: 'start', target });
     return affected.units.some((name) => hasFailed(unitIn(context.snapshot, name))) ? undefined : BRING_UP;
   }
   if (unit === undefined || !(isJob || awaitsAutoRestart(unit))) return undefined;
   // A rerun stops its unit and restarts those that require it, and a start must interrupt nothing.
-  if (isUp(unit) || askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0)
+  if (isUp(unit) || runGuard(cluster, { verb: 'rerun', target }).affected.propagatesTo.length > 0)
     return undefined;
   return isJob ? ONE_SHOT : AWAITS_AUTO_RESTART;
 };
@@ -54,16 +61,16 @@ export const chooseVerb = (
   // A plain restart would kill a timer's job that is running. A rerun is chosen, so that the plan refuses it.
   const hasRunningJob = targets.some((target) => {
     const unit = subjectUnit(cluster, target);
-    return unit !== undefined && isRecurring(unit) && isActivating(unit);
+    return unit !== undefined && isTriggeredOneshot(unit) && isActivating(unit);
   });
   if (requested === 'restart' && hasRunningJob) return ONE_SHOT;
   const [firstChoice, ...otherChoices] = targets.map((target) => {
     const alternative = betterVerb(cluster, requested, target);
     if (alternative === undefined) return undefined;
-    const { refusals, commands } = askGuard(cluster, { verb: alternative.verb, target });
+    const { refusals, commands } = runGuard(cluster, { verb: alternative.verb, target });
     const missingRights = rightsRefusals(target.node, cluster.facts.rights.get(target.node), commands);
     const isRefusedOnlyForRights = missingRights.length > 0 && missingRights.length === refusals.length;
-    const isRequestedVerbAllowed = askGuard(cluster, { verb: requested, target }).refusals.length === 0;
+    const isRequestedVerbAllowed = runGuard(cluster, { verb: requested, target }).refusals.length === 0;
     return isRefusedOnlyForRights && isRequestedVerbAllowed ? undefined : alternative;
   });
   return firstChoice && otherChoices.every((choice) => choice?.verb === firstChoice.verb)

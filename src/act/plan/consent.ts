@@ -3,14 +3,14 @@
 import type { Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { changedSince } from './changed.ts';
+import { objectionsSinceConfirmation } from './compare-plans.ts';
 
 const coversStep = (confirmed: Plan, current: Plan): boolean =>
   targetName(confirmed.target) === targetName(current.target) &&
   // Any earlier command only clears the start limit of the affected units.
   JSON.stringify(confirmed.commands.at(-1)) === JSON.stringify(current.commands.at(-1)) &&
   (current.effects ?? []).every((effect) => confirmed.effects?.includes(effect)) &&
-  changedSince(confirmed, current, 0).length === 0;
+  objectionsSinceConfirmation(confirmed, current, 0).length === 0;
 
 /**
  * Whether `current` has the same steps as the plan that the operator has confirmed, and no further consequences. The
@@ -18,6 +18,6 @@ const coversStep = (confirmed: Plan, current: Plan): boolean =>
  */
 export const coversPlan = (confirmed: RolloutPlan, current: RolloutPlan): boolean =>
   confirmed.gated === current.gated &&
-  (current.typed === undefined || current.typed === confirmed.typed) &&
+  (current.confirmationText === undefined || current.confirmationText === confirmed.confirmationText) &&
   confirmed.steps.length === current.steps.length &&
   current.steps.every((step) => confirmed.steps.some(({ plan }) => coversStep(plan, step.plan)));

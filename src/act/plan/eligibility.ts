@@ -3,14 +3,15 @@
  * explains the refusal if it does not. Each `may…` function returns true, or the reason for the refusal. Pure.
  */
 
-import { nothingToStart } from '../../diagnose/health/units-to-start.ts';
-import type { ActionRequest, LeftDown } from '../../model/action.ts';
+import { nothingToStartText } from '../../diagnose/health/units-to-start.ts';
+import type { ActionRequest, UnitLeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { type Verb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   awaitsAutoRestart,
   hasFailed,
   hasJob,
@@ -20,22 +21,21 @@ import {
   isIdle,
   isInactive,
   isInRestartDelay,
-  isOnCall,
-  isRecurring,
   isRunnableJob,
   isRunning,
   isStopping,
+  isTriggeredOneshot,
   isUnreadable,
   isUp,
   phaseOf,
   runsMainCommand,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 
 const oneShotRefusal = (subject: string): string =>
   `${subject} is a job that runs and ends: restart runs it now`;
 
 const mayStart = (unit: UnitFacts, subject: string, isStep: boolean): true | string => {
-  if (isRecurring(unit)) return oneShotRefusal(subject);
+  if (isTriggeredOneshot(unit)) return oneShotRefusal(subject);
   if (isInRestartDelay(unit) || (isInactive(unit) && awaitsAutoRestart(unit))) {
     return `systemd will start ${subject} again: a restart starts it now`;
   }
@@ -55,7 +55,7 @@ const mayStart = (unit: UnitFacts, subject: string, isStep: boolean): true | str
 const mayStop = (unit: UnitFacts, subject: string): true | string => {
   if (isStopping(unit)) return `${subject} is already stopping`;
   if (hasFailed(unit) && !hasJob(unit)) return `${subject} has failed: it is already down`;
-  if (isOnCall(unit)) return `${subject} is not running`;
+  if (awaitsActivation(unit)) return `${subject} is not running`;
   return isIdle(unit) ? `${subject} is already down` : true;
 };
 
@@ -78,21 +78,21 @@ const mayRerun = (unit: UnitFacts, subject: string, isStep: boolean): true | str
 };
 
 /** Whether a timer or a socket starts the unit. Such a unit can be stopped only while it works. */
-const isTriggered = (unit: UnitFacts): boolean => isOnCall(unit) || isRecurring(unit);
+const isTriggered = (unit: UnitFacts): boolean => awaitsActivation(unit) || isTriggeredOneshot(unit);
 
 /** A state of a unit that some verbs are meant for, such as "down" for a start. */
-export type FittingState = {
+export type RequiredState = {
   /** Whether the unit is in this state. `unit` is undefined if there is no data. */
-  readonly has: (unit: UnitFacts | undefined) => boolean;
+  readonly matches: (unit: UnitFacts | undefined) => boolean;
   /** Returns true if the verb may act on the unit, or else why not. `subject` is a text such as "iam on node02". */
-  readonly may: (unit: UnitFacts, subject: string, isStep: boolean) => true | string;
+  readonly check: (unit: UnitFacts, subject: string, isStep: boolean) => true | string;
   /** Explains that no unit of a whole node is in this state. */
-  readonly onNode: (node: NodeName, leftDown: readonly LeftDown[]) => string;
+  readonly nodeRefusal: (node: NodeName, leftDown: readonly UnitLeftDown[]) => string;
   /** These two explain why the verb's key is disabled: on a row of one unit, and on a row of several. */
-  readonly not: string;
-  readonly none: string;
+  readonly unitHint: string;
+  readonly groupHint: string;
   /** Replaces `not` and `none` when systemd keeps restarting one of the units. */
-  readonly retried?: string;
+  readonly autoRestartHint?: string;
 };
 
 /** Builds a state that one predicate decides. The result of `describeMismatch` follows the name of the unit. */
@@ -100,12 +100,12 @@ const simpleState = (
   isInState: (unit: UnitFacts) => boolean,
   adjective: string,
   describeMismatch = (_: UnitFacts): string => `is not ${adjective}`,
-): FittingState => ({
-  has: (unit) => unit !== undefined && isInState(unit),
-  may: (unit, subject) => isInState(unit) || `${subject} ${describeMismatch(unit)}`,
-  onNode: (node) => `nothing on ${node} is ${adjective}`,
-  not: `it is not ${adjective}`,
-  none: `nothing here is ${adjective}`,
+): RequiredState => ({
+  matches: (unit) => unit !== undefined && isInState(unit),
+  check: (unit, subject) => isInState(unit) || `${subject} ${describeMismatch(unit)}`,
+  nodeRefusal: (node) => `nothing on ${node} is ${adjective}`,
+  unitHint: `it is not ${adjective}`,
+  groupHint: `nothing here is ${adjective}`,
 });
 
 const whyNoReload = (unit: UnitFacts): string => {
@@ -114,29 +114,29 @@ const whyNoReload = (unit: UnitFacts): string => {
 };
 
 /** The states by the name that a verb gives in its `fits` field. */
-export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>> = {
+export const REQUIRED_STATES: Readonly<Record<NonNullable<VerbSpec['requiredState']>, RequiredState>> = {
   down: {
-    has: (unit) => unit !== undefined && !isTriggered(unit) && isDownForGood(unit),
-    may: mayStart,
-    onNode: nothingToStart,
-    not: 'it is not down',
-    none: 'nothing here is down',
-    retried: 'systemd keeps trying to start it: use restart',
+    matches: (unit) => unit !== undefined && !isTriggered(unit) && isDownForGood(unit),
+    check: mayStart,
+    nodeRefusal: nothingToStartText,
+    unitHint: 'it is not down',
+    groupHint: 'nothing here is down',
+    autoRestartHint: 'systemd keeps trying to start it: use restart',
   },
   up: {
-    has: (unit) =>
+    matches: (unit) =>
       unit === undefined || (isTriggered(unit) ? isUp(unit) || isActivating(unit) : !isDownForGood(unit)),
-    may: mayStop,
-    onNode: (node) => `nothing runs on ${node}`,
-    not: 'it is already down',
-    none: 'everything here is already down',
+    check: mayStop,
+    nodeRefusal: (node) => `nothing runs on ${node}`,
+    unitHint: 'it is already down',
+    groupHint: 'everything here is already down',
   },
   failed: {
-    has: hasFailed,
-    may: mayReset,
-    onNode: (node) => `nothing has failed on ${node}`,
-    not: 'it has not failed',
-    none: 'nothing here has failed',
+    matches: hasFailed,
+    check: mayReset,
+    nodeRefusal: (node) => `nothing has failed on ${node}`,
+    unitHint: 'it has not failed',
+    groupHint: 'nothing here has failed',
   },
   reloadable: simpleState(
     (unit) => unit.canReload === true && isRunning(unit) && !unit.isFrozen,
@@ -153,18 +153,20 @@ export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>>
  * A unit without data counts as running.
  */
 export const isOffered = (verb: Verb, unit: UnitFacts | undefined): boolean => {
-  const { fits } = verbs[verb];
-  return fits === undefined ? unit === undefined || !isTriggered(unit) : FITS[fits].has(unit);
+  const { requiredState } = verbs[verb];
+  return requiredState === undefined
+    ? unit === undefined || !isTriggered(unit)
+    : REQUIRED_STATES[requiredState].matches(unit);
 };
 
 /** Returns true if the verb may act on its target's unit, or else why not. */
 export const eligibility = ({ verb, target }: ActionRequest, unit: UnitFacts): true | string => {
   const subject = `${unitLabel(unit.unit)} on ${target.node}`;
   const isStep = target.kind === 'step';
-  const { fits } = verbs[verb];
-  if (fits !== undefined) return FITS[fits].may(unit, subject, isStep);
+  const { requiredState } = verbs[verb];
+  if (requiredState !== undefined) return REQUIRED_STATES[requiredState].check(unit, subject, isStep);
   if (verb === 'rerun') return mayRerun(unit, subject, isStep);
-  return isRecurring(unit) && !hasFailed(unit) ? oneShotRefusal(subject) : true;
+  return isTriggeredOneshot(unit) && !hasFailed(unit) ? oneShotRefusal(subject) : true;
 };
 
 /** Like `eligibility`, for a whole node. `units` are those that the verb would stop, start or reset there. */
@@ -172,5 +174,6 @@ export const nodeEligibility = (
   verb: Verb,
   node: NodeName,
   units: readonly UnitName[],
-  leftDown: readonly LeftDown[],
-): true | string => units.length > 0 || FITS[verbs[verb].fits ?? 'down'].onNode(node, leftDown);
+  leftDown: readonly UnitLeftDown[],
+): true | string =>
+  units.length > 0 || REQUIRED_STATES[verbs[verb].requiredState ?? 'down'].nodeRefusal(node, leftDown);

@@ -8,7 +8,7 @@ import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
+import { evaluateEffects, isWorseCapabilityStatus } from '../../diagnose/impact/capabilities.ts';
 import {
   asSentence,
   capabilitiesText,
@@ -16,9 +16,9 @@ import {
   noImpactYetText,
   topologyLossText,
 } from '../../diagnose/impact/user-impact.ts';
-import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
+import type { CapabilityChange, Consequences } from '../../diagnose/what-if/forecast-types.ts';
 import { isWorsened, newEffects, unknownImpactText } from '../../diagnose/what-if/sentence.ts';
-import { forecastStop, isOut, type StoppedUnitsByNode } from '../../diagnose/what-if/what-if.ts';
+import { forecastStop, isEndedByStop, type StoppedUnitsByNode } from '../../diagnose/what-if/what-if.ts';
 import type { Action, Plan, QuorumForecast, Risk } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type {
@@ -38,15 +38,32 @@ import {
   type PlannedChange,
   type UnitChange,
 } from '../../model/planned-change.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { requiredBy, serviceByName } from '../../model/topology/graph.ts';
-import { instancesWith, isSameService, serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
-import { fits, hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import {
+  hasSeveralUnits,
+  hasUnit,
+  matchesUnitPattern,
+  unitNames,
+} from '../../model/topology/service-units.ts';
+import {
+  instancesWithUnits,
+  isSameService,
+  serviceAt,
+  topologyAt,
+} from '../../model/topology/shared-unit-names.ts';
 import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
-import { freshPoll, isActivating, isOutOfService, isRunning, isStopping, unitIn } from '../../model/unit.ts';
+import {
+  isActivating,
+  isOutOfService,
+  isRunning,
+  isStopping,
+  snapshotIfFresh,
+  unitIn,
+} from '../../model/unit-state.ts';
 import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
-import { highestOf } from './risk.ts';
+import { highestOfRisks } from './risk.ts';
 
 /** The situation in which an action on `node` is forecast. */
 export type ForecastScope = {
@@ -99,7 +116,7 @@ const unitsDownElsewhere = (scope: ForecastScope, units: readonly UnitName[]): S
   for (const action of actionsElsewhere(scope))
     add(action.plan.target.node, interruptedUnits(action.plan.changes));
   for (const [node, snapshot] of scope.cluster.facts.units) {
-    const freshSnapshot = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
+    const freshSnapshot = node === scope.node ? undefined : snapshotIfFresh(snapshot, scope.cluster.atMs);
     const changingUnits = (freshSnapshot?.units ?? []).filter(isChanging).map(({ unit }) => unit);
     const peerUnits = changingUnits.filter((unit) => isSameServiceAs(scope, units, unit, node));
     add(node, peerUnits);
@@ -114,10 +131,10 @@ const unitsDownDuring = (scope: ForecastScope, units: readonly UnitName[]): Stop
 };
 
 /** Returns a test of whether an instance is down while the action interrupts `units` on its own node. */
-export const downMeanwhile = (scope: ForecastScope, units: readonly UnitName[]) => {
+export const createDownPredicate = (scope: ForecastScope, units: readonly UnitName[]) => {
   const unitsByNode = unitsDownDuring(scope, units);
   return (service: Service, node: NodeName): boolean =>
-    isOut(scope.cluster, service, node, unitsByNode.get(node) ?? []);
+    isEndedByStop(scope.cluster, service, node, unitsByNode.get(node) ?? []);
 };
 
 const membersWithRoles = (cluster: ClusterHealth, service: Service): readonly InstanceState[] =>
@@ -145,9 +162,9 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   if (mayBeHidden && mayVote(targetMember)) return undefined;
   // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
   const isAssumed = cluster.instances.get(targetMember.id)?.raft === undefined;
-  if (leadsOrFollows(targetMember)) return !isAssumed || quorum.standing !== 'lost';
+  if (leadsOrFollows(targetMember)) return !isAssumed || quorum.status !== 'lost';
   // A candidate's vote counts while an election that can succeed is under way.
-  if (isVoting(targetMember)) return quorum.standing === 'held' && activeVoters < quorum.needed;
+  if (isVoting(targetMember)) return quorum.status === 'held' && activeVoters < quorum.needed;
   return isVoter(targetMember) && targetMember.verdict === 'unknown' ? undefined : false;
 };
 
@@ -162,8 +179,8 @@ const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState):
   raft === 'follower' &&
   checks.some(
     ({ name, reason }) =>
-      reason?.kind === 'answer' &&
-      reason.flaws.some(({ kind }) => kind === 'status') &&
+      reason?.kind === 'response' &&
+      reason.defects.some(({ kind }) => kind === 'status') &&
       service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
   );
 
@@ -175,7 +192,7 @@ export const hasSilentPort = ({ checks }: InstanceState): boolean =>
  * Returns why the `remainingVoters` members may be too few although they seem to be enough, for example because an
  * unreachable node may be a member too. Undefined if they are enough even in the worst case.
  */
-export const doubtAbout = (
+export const quorumUncertainty = (
   cluster: Cluster,
   service: Service,
   { expected, needed, members }: QuorumState,
@@ -188,19 +205,19 @@ export const doubtAbout = (
     .map(({ node }) => node);
   const certainVotes = remainingVoters.length - unhealthyNodes.length;
   if (unhealthyNodes.length > 0 && certainVotes < needed)
-    return `${onNodes(unhealthyNodes, 0)} may not vote while unhealthy`;
+    return `${nodesPhrase(unhealthyNodes, 0)} may not vote while unhealthy`;
   const allMembers = membersOf(cluster, service.name);
   // A member goes on calling itself a follower for a while after it was cut off.
   const isolatedNodes = allMembers.flatMap(({ node, reason }) =>
     reason?.kind === 'unheard' && reason.from.some((from) => members.includes(from)) ? [node] : [],
   );
-  if (isolatedNodes.length > 0) return `${onNodes(isolatedNodes, 0)} cannot be reached by all members`;
+  if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
   if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
   const silentNodes = unreadNodes(cluster);
   return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)
-    ? `it may have members on ${onNodes(silentNodes, 0)}, which gave no answer`
+    ? `it may have members on ${nodesPhrase(silentNodes, 0)}, which gave no answer`
     : undefined;
 };
 
@@ -225,7 +242,7 @@ const votersDownElsewhere = (
   [...unitsDownElsewhere(scope, unitNames(service))]
     .filter(
       ([node, units]) =>
-        isOut(scope.cluster, service, node, units) && voters.some((member) => member.node === node),
+        isEndedByStop(scope.cluster, service, node, units) && voters.some((member) => member.node === node),
     )
     .map(([node]) => node);
 
@@ -242,7 +259,8 @@ const quorumForecast = (
   const voters = currentVoters(scope.cluster, service);
   const votersDuring = membersWithRoles(consequences.during, service).filter(isVoting);
   const remainingVoters = voters.filter(({ node }) => votersDuring.some((one) => one.node === node));
-  const [votesNow, votesDuring] = [voters.length, remainingVoters.length];
+  const votesNow = voters.length;
+  const votesDuring = remainingVoters.length;
   const hasVote = holdsVote(scope.cluster, service, scope.node);
   // A unit that is started has a vote afterwards, but not yet during the action.
   const votesAfter = votesAfterwards(scope, service, transition, hasVote)
@@ -251,7 +269,7 @@ const quorumForecast = (
   const restartingNodes = votersDownElsewhere(scope, service, voters);
   const uncertainty =
     transition !== 'start' && hasVote !== false
-      ? doubtAbout(scope.cluster, service, quorumState, remainingVoters)
+      ? quorumUncertainty(scope.cluster, service, quorumState, remainingVoters)
       : undefined;
   return [
     {
@@ -263,7 +281,7 @@ const quorumForecast = (
       after: votesAfter,
       breaks: (transition !== 'start' ? votesDuring : votesAfter) < needed,
       ...(restartingNodes.length === 0 ? {} : { away: restartingNodes }),
-      ...(uncertainty !== undefined && { doubt: uncertainty }),
+      ...(uncertainty !== undefined && { uncertainty }),
     },
   ];
 };
@@ -272,7 +290,9 @@ export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
 
 /** Whether a capability (something that users can do) is worse than now, even if only its redundancy is lost. */
 const isReduced = ({ before, during }: CapabilityChange): boolean =>
-  during !== 'unknown' && during !== 'starting' && isWorse(during, before === 'unknown' ? 'works' : before);
+  during !== 'unknown' &&
+  during !== 'starting' &&
+  isWorseCapabilityStatus(during, before === 'unknown' ? 'works' : before);
 
 /** Returns the states during the action, in which those that are no worse than now count as working. */
 const newlyWorse = (
@@ -293,7 +313,7 @@ const userImpactOf = (transition: Transition, consequences: Consequences): reado
   const { during, unreachable } = consequences;
   const { topology } = during;
   const capabilities = newlyWorse(transition, consequences.capabilities, during.capabilities);
-  const effects = newlyWorse(transition, consequences.effects, judgeEffects(during));
+  const effects = newlyWorse(transition, consequences.effects, evaluateEffects(during));
   const sentences = newEffects(consequences);
   const affectsUsers = sentences.length > 0 || consequences.capabilities.some(isWorsened);
   // While users lose something, it does not matter what one more failure would do.
@@ -320,13 +340,13 @@ const mayServe = (instance: InstanceState): boolean =>
 /** Returns the services that lose their last healthy instance, or the last one that serves at all. */
 const servicesLosingLastInstance = (
   { cluster, repairedBefore }: ForecastScope,
-  { touched, during }: Consequences,
+  { affectedServices, during }: Consequences,
 ): readonly ServiceName[] =>
-  touched.filter((name) => {
-    const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
+  affectedServices.filter((name) => {
+    const { status = 'held' } = cluster.services.get(name)?.quorum ?? {};
     const members = membersOf(cluster, name);
     const isRepairedFirst = members.some((member) => repairedBefore.has(member.id) && !canTakeOver(member));
-    if (standing !== 'held' || isRepairedFirst) return false;
+    if (status !== 'held' || isRepairedFirst) return false;
     return [canTakeOver, mayServe].some(
       (works) => members.some(works) && !membersOf(during, name).some(works),
     );
@@ -350,7 +370,7 @@ const riskOf = (
 ): Risk | undefined => {
   const { capabilities, effects } = consequences;
   const { services } = scope.cluster;
-  const hasSplitBrain = instancesWith(scope.cluster, scope.node, units).some(
+  const hasSplitBrain = instancesWithUnits(scope.cluster, scope.node, units).some(
     ({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0,
   );
   if (hasSplitBrain) return { kind: 'split' };
@@ -360,7 +380,7 @@ const riskOf = (
     return service === undefined || holdsVote(scope.cluster, service, scope.node) !== false;
   };
   if (quorum.some(({ breaks, service }) => breaks && takesVote(service))) return { kind: 'quorum' };
-  if (quorum.some(({ doubt }) => doubt !== undefined)) return { kind: 'unknown-votes' };
+  if (quorum.some(({ uncertainty }) => uncertainty !== undefined)) return { kind: 'unknown-votes' };
   const titles = [
     ...forUsers(scope.cluster.topology, capabilities.filter(isNewlyLost)).map(({ title }) => title),
     // Where the topology names no capability, the service itself is what users lose.
@@ -424,7 +444,7 @@ const withStopCosts = (costs: ActionCosts, stopCosts: ActionCosts): ActionCosts 
     ).values(),
   ],
   users: [...new Set([...costs.users, ...stopCosts.users])],
-  risk: highestOf([costs.risk, stopCosts.risk]),
+  risk: highestOfRisks([costs.risk, stopCosts.risk]),
 });
 
 /** Returns the restarts of the units that would not start again, and of those that require such a unit. */
@@ -436,7 +456,9 @@ const failingRestarts = (
   const dependants = restarts
     .filter(({ staysDown, origin }) => staysDown && origin !== 'reboot')
     .flatMap(({ unit }) => requiredBy(topologyAt(cluster, node), unit));
-  return restarts.filter(({ staysDown, unit }) => staysDown || dependants.some((name) => fits(unit, name)));
+  return restarts.filter(
+    ({ staysDown, unit }) => staysDown || dependants.some((name) => matchesUnitPattern(unit, name)),
+  );
 };
 
 /** Forecasts the votes, the user impact and the risk of the changes on the scope's node. */

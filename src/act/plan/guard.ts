@@ -4,25 +4,38 @@
  * are not its concern, and neither is read-only mode. Pure.
  */
 
-import { readNode } from '../../diagnose/first-boot/entries.ts';
+import { readNodeBoot } from '../../diagnose/first-boot/entries.ts';
 import type { Action, ActionTarget } from '../../model/action.ts';
-import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
+import { actionName, pendingJobText, targetPhrase } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { isConnected, isSystemdSilent, stepOn } from '../../model/lookup.ts';
-import type { LinkState, NodeRights } from '../../model/observation.ts';
+import type { NodeRights, SshState } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
-import { closure, requirementsOf, runsOn, serviceByName, stepByName } from '../../model/topology/graph.ts';
-import { isPattern } from '../../model/topology/service-units.ts';
+import {
+  requirementsOf,
+  runsOn,
+  serviceByName,
+  stepByName,
+  transitiveClosure,
+} from '../../model/topology/graph.ts';
+import { isUnitGlob } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, newestFacts } from './affected-units.ts';
+import {
+  isFailing,
+  isInactive,
+  isMasked,
+  isMissing,
+  isUnloaded,
+  isUserManagerMissing,
+} from '../../model/unit-state.ts';
+import { type ActionContext, type AffectedUnits, newestUnitFacts } from './affected-units.ts';
+import { isIdleAction } from './conflicts.ts';
 import { eligibility, nodeEligibility } from './eligibility.ts';
-import { isIdleAction } from './turn.ts';
 
 type GuardInput = ActionContext &
   AffectedUnits & {
@@ -35,15 +48,15 @@ type GuardInput = ActionContext &
   };
 
 /** Returns a refusal such as "flaredb on node03 is not up: starting" for each required unit that is not up. */
-const unmetRequirements = ({ topology, known, cluster, units, snapshot }: GuardInput): string[] => {
+const unmetRequirements = ({ topology, clusterNode, cluster, units, snapshot }: GuardInput): string[] => {
   const [unit = ''] = units;
-  if (known === undefined || snapshot === undefined) return [];
-  const { rawEntries } = readNode(cluster, known);
+  if (clusterNode === undefined || snapshot === undefined) return [];
+  const { rawEntries } = readNodeBoot(cluster, clusterNode);
   return requirementsOf(topology, unit).flatMap((requiredUnit) => {
     const entry = rawEntries.find((one) => one.unit === requiredUnit);
     if (entry === undefined || entry.state === 'done') return [];
-    const detail = entry.words === '' ? '' : `: ${entry.words}`;
-    return [`${entry.name} on ${known.name} is not up${detail}`];
+    const detail = entry.message === '' ? '' : `: ${entry.message}`;
+    return [`${entry.name} on ${clusterNode.name} is not up${detail}`];
   });
 };
 
@@ -51,7 +64,7 @@ const unmetRequirements = ({ topology, known, cluster, units, snapshot }: GuardI
 const unitStateRefusals = (input: GuardInput): string[] => {
   const { verb, target, cluster } = input;
   const [unit = ''] = input.units;
-  const facts = newestFacts(input, unit);
+  const facts = newestUnitFacts(input, unit);
   if (facts === undefined) return [];
   // A step that may hang can be ended by a new run. That is never proved safe, so the operator must type its name.
   const mayHang = verb === 'rerun' && stepOn(cluster, target.node, unit)?.state === 'late';
@@ -63,15 +76,16 @@ const unitStateRefusals = (input: GuardInput): string[] => {
 /** Refuses a verb that does not apply to the present state of its target. */
 const verbRefusals = (input: GuardInput): string[] => {
   const { verb, target, units, starts, leftDown, snapshot } = input;
-  if (isAdHoc(input.own)) return [];
-  if (input.own !== undefined) {
+  if (isAdHoc(input.customCommand)) return [];
+  if (input.customCommand !== undefined) {
     // The result of a custom command is verified against the units and the boot id from before it.
-    const isKnown = (input.own.reboots ? snapshot?.bootId : snapshot) !== undefined;
+    const isKnown = (input.customCommand.reboots ? snapshot?.bootId : snapshot) !== undefined;
     return isKnown ? [] : [`no data from systemd on ${target.node} yet`];
   }
   // A restart of one service needs no data: it applies in every state.
   if (verb === 'restart' && target.kind !== 'node') return [];
-  const needsNoSnapshot = verb === 'bring-up' && isSystemdSilent(input.cluster.nodes.get(target.node)?.link);
+  const needsNoSnapshot =
+    verb === 'bring-up' && isSystemdSilent(input.cluster.nodes.get(target.node)?.connection);
   if (snapshot === undefined && !needsNoSnapshot) return [`no data from systemd on ${target.node} yet`];
   if (target.kind === 'node') {
     // Units that the verb does not apply to are left out, so a node is refused only if there is nothing at all to do.
@@ -87,9 +101,9 @@ const verbRefusals = (input: GuardInput): string[] => {
 };
 
 /** Refuses a node that ssh does not reach, or whose systemd does not answer. */
-const sshRefusal = ({ verb, own }: GuardInput, node: NodeName, sshState: LinkState): string[] => {
+const sshRefusal = ({ verb, customCommand }: GuardInput, node: NodeName, sshState: SshState): string[] => {
   // A start of the boot target needs no data, and is what brings systemd's bus back.
-  const needsOnlySsh = verb === 'bring-up' || isAdHoc(own);
+  const needsOnlySsh = verb === 'bring-up' || isAdHoc(customCommand);
   if (sshState.state === 'up' || (needsOnlySsh && isSystemdSilent(sshState))) return [];
   if (sshState.state === 'none') return [`there is no ssh connection to ${node} yet`];
   // During a new attempt, the failure of the previous one is the useful reason.
@@ -139,15 +153,15 @@ const kindRefusal = ({ verb, target }: GuardInput): string[] => {
 const unitRefusal = (input: GuardInput): string[] =>
   input.units.flatMap((unit) => {
     const { node } = input.target;
-    const facts = newestFacts(input, unit);
+    const facts = newestUnitFacts(input, unit);
     if (isMissing(facts)) return [`${unit} does not exist on ${node}`];
     if (isMasked(facts)) return [`${unit} is masked on ${node}: systemctl unmask it first`];
-    if (lacksManager(facts))
+    if (isUserManagerMissing(facts))
       return [`systemd does not run for this account on ${node}: loginctl enable-linger starts it`];
     if (isCloudInit(unit) && verbs[input.verb].needsHealth)
       return [`a restart of ${unit} on ${node} does not rerun the failed module: ${CLOUD_INIT_REMEDY}`];
     // systemctl would apply a pattern to all matching units, which the operator has not been shown.
-    if (!isPattern(unit)) return [];
+    if (!isUnitGlob(unit)) return [];
     return isUnloaded(facts)
       ? [`no ${unit} runs on ${node}: start one by its name, with systemctl`]
       : [`the units ${unit} on ${node} are not known yet`];
@@ -155,24 +169,24 @@ const unitRefusal = (input: GuardInput): string[] =>
 
 /** Returns the units that `units` require, directly or through others. */
 const requiredUnits = ({ topology, units }: GuardInput): readonly UnitName[] =>
-  closure(units, (unit) => requirementsOf(topology, unit)).filter((unit) => !units.includes(unit));
+  transitiveClosure(units, (unit) => requirementsOf(topology, unit)).filter((unit) => !units.includes(unit));
 
 /**
  * Refuses what systemd would refuse. systemd starts nothing if it cannot load a unit of the transaction: one that is
  * named, required, or restarted along with them. Version 257 does not even stop a frozen unit.
  */
 const transactionRefusal = (input: GuardInput): string[] => {
-  const { verb, target, units, takesAlong } = input;
+  const { verb, target, units, propagatesTo } = input;
   const { needsHealth = false, interrupts = false } = verbs[verb];
   const loadFaults = (names: readonly UnitName[], ...kinds: readonly LoadFaultKind[]): string[] =>
     names.flatMap((unit) => {
-      const facts = newestFacts(input, unit);
+      const facts = newestUnitFacts(input, unit);
       const fault = facts && loadFault(facts);
       return fault !== undefined && kinds.includes(fault.kind)
-        ? [`${unit} on ${target.node}: ${fault.words} – ${fault.advice(unit)}`]
+        ? [`${unit} on ${target.node}: ${fault.message} – ${fault.advice(unit)}`]
         : [];
     });
-  const transactionUnits = [...units, ...takesAlong];
+  const transactionUnits = [...units, ...propagatesTo];
   return [
     ...(interrupts ? loadFaults(transactionUnits, 'frozen') : []),
     ...(needsHealth ? loadFaults(transactionUnits, 'bad-setting', 'error') : []),
@@ -185,7 +199,7 @@ const pendingRefusal = (input: GuardInput): string[] => {
   const { pending, units, verb, target } = input;
   const jobsOfNamedUnits = pending.filter(({ unit }) => units.includes(unit));
   return jobsOfNamedUnits.flatMap((job) => {
-    const facts = newestFacts(input, job.unit);
+    const facts = newestUnitFacts(input, job.unit);
     // Jobs of automatic restarts do not count: they come and go, and the operator must be able to end the loop.
     const isAutomaticRestart = facts !== undefined && isFailing(facts);
     const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
@@ -193,7 +207,7 @@ const pendingRefusal = (input: GuardInput): string[] => {
     const blocksRestart = verb === 'restart' && (isWaiting || !isStart);
     const blocksStop = verb === 'stop' && !isStart;
     const collides = !isAutomaticRestart && (blocksRestart || blocksStop);
-    return collides ? [`${pendingText(job)} on ${target.node}: wait until it ends`] : [];
+    return collides ? [`${pendingJobText(job)} on ${target.node}: wait until it ends`] : [];
   });
 };
 
@@ -202,15 +216,15 @@ const pendingRefusal = (input: GuardInput): string[] => {
  * if ssh does not reach it either.
  */
 export const refusalsFor = (input: GuardInput): string[] => {
-  const { topology, known, cluster, target, running } = input;
+  const { topology, clusterNode, cluster, target, running } = input;
   const { node } = target;
-  if (known === undefined) return [`there is no node ${node}`];
-  const targetRefusals = [...unknownTargetRefusal(topology, target, known), ...kindRefusal(input)];
+  if (clusterNode === undefined) return [`there is no node ${node}`];
+  const targetRefusals = [...unknownTargetRefusal(topology, target, clusterNode), ...kindRefusal(input)];
   if (targetRefusals.length > 0) return targetRefusals;
-  if (known.ssh === undefined) return [`ssh to ${node} is not configured`];
+  if (clusterNode.ssh === undefined) return [`ssh to ${node} is not configured`];
 
   const state = cluster.nodes.get(node);
-  const sshState: LinkState = state?.link ?? { state: 'none' };
+  const sshState: SshState = state?.connection ?? { state: 'none' };
   const isUnreachable = state?.reachable === false && !isConnected(sshState);
   // An action whose result is only being watched does not block a new one, which waits for it or runs in parallel.
   // Actions of other consoles are shown, but are no reason to refuse: their console may be gone and never end them.
@@ -222,7 +236,7 @@ export const refusalsFor = (input: GuardInput): string[] => {
       !isIdleAction(action),
   );
   // systemd is not asked to run a custom command, which may be the remedy for such a unit.
-  const namesUnits = !input.own && !verbs[input.verb].namesNothing;
+  const namesUnits = !input.customCommand && !verbs[input.verb].takesNoUnits;
   const unitRefusals = namesUnits ? [...unitRefusal(input), ...transactionRefusal(input)] : [];
   const sshRefusals = sshRefusal(input, node, sshState);
   return [

@@ -5,7 +5,7 @@
  * action that was already confirmed. Pure.
  */
 
-import { isAsync, peerPortOf } from '../../diagnose/health/quorum.ts';
+import { peerPortOf, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { promotionHazard, thawHazard, withLeadersBack } from '../../diagnose/steps/promotion.ts';
 import type { Action, Plan } from '../../model/action.ts';
@@ -21,12 +21,12 @@ import {
   startedUnits,
 } from '../../model/planned-change.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { instancesWith } from '../../model/topology/same-unit.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
-import { isDownForGood, isUp } from '../../model/unit.ts';
+import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
-import { managedHazards } from './managed.ts';
+import { managedHazards } from './cluster-manager-hazards.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { contentHazards } from './unit-contents.ts';
@@ -46,7 +46,7 @@ const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDo
 /** Warns of each primary that the action may interrupt, unless all its replicas are proved to be current. */
 const failoverHazards = (input: HazardInput): readonly string[] => {
   const { cluster, changes } = input;
-  const services = interruptedServices(input).filter(isAsync);
+  const services = interruptedServices(input).filter(replicatesAsynchronously);
   return services.flatMap((service) => {
     const { name, quorum } = service;
     const members = membersOf(cluster, name).filter(mayRun);
@@ -62,7 +62,7 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
     if (!mayLead || isDown || replicas.length === 0) return [];
     const lossWarning = `writes that only ${input.node} has may be lost`;
     if (targetMember.raft !== 'leader') return `${name} on ${input.node} may be the primary: ${lossWarning}`;
-    if (replicas.some(({ replica }) => replica?.standing !== 'current'))
+    if (replicas.some(({ replica }) => replica?.status !== 'current'))
       return `a replica of ${name} is not known to be up to date: ${lossWarning}`;
     // Only an orderly stop sends the last writes to the replicas.
     return interrupts(changesOfKind(changes, 'kill'), service)
@@ -73,21 +73,21 @@ const failoverHazards = (input: HazardInput): readonly string[] => {
 
 /** Warns of each member of a replicated group that the action starts, unless that start is proved to lose no data. */
 export const promotionHazards = ({ cluster, node, changes }: ChangeSet): readonly string[] => [
-  ...instancesWith(cluster, node, startedUnits(changes)).flatMap(
+  ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap(
     (instance) => promotionHazard(cluster, instance) ?? [],
   ),
-  ...instancesWith(cluster, node, changedUnits(changesOfKind(changes, 'thaw'))).flatMap(
+  ...instancesWithUnits(cluster, node, changedUnits(changesOfKind(changes, 'thaw'))).flatMap(
     (instance) => thawHazard(cluster, instance) ?? [],
   ),
 ];
 
 /** Projects the cluster for the later steps of a rollout: a primary that `plan` starts counts as leading again. */
-export const afterStarts = (
+export const projectAfterStarts = (
   cluster: Cluster,
   plan: Pick<Plan, 'verb' | 'target' | 'units' | 'starts'>,
 ): Cluster =>
   verbs[plan.verb].needsHealth
-    ? withLeadersBack(cluster, instancesWith(cluster, plan.target.node, [...plan.units, ...plan.starts]))
+    ? withLeadersBack(cluster, instancesWithUnits(cluster, plan.target.node, [...plan.units, ...plan.starts]))
     : cluster;
 
 /** Warns if the action interrupts a member of a guessed group that lacks a member, or would lose its majority. */
@@ -123,15 +123,15 @@ const lostLockHazards = (input: HazardInput): readonly string[] => {
   const { cluster } = input;
   return interruptedServices(input).flatMap((service) => {
     const { name, needs, mayNeed = [] } = service;
-    if (!isAsync(service) || !cluster.services.get(name)?.quorum?.leader) return [];
+    if (!replicatesAsynchronously(service) || !cluster.services.get(name)?.quorum?.leader) return [];
     return [...needs, ...mayNeed]
-      .filter((dependency) => cluster.services.get(dependency)?.quorum?.standing === 'lost')
+      .filter((dependency) => cluster.services.get(dependency)?.quorum?.status === 'lost')
       .map((dependency) => `${name} runs without ${dependency}: it may lose its primary if any member stops`);
   });
 };
 
 /** Returns the running units that restart, each with the files that changed since its process started. */
-export const untriedFiles = (
+export const filesChangedSinceStart = (
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
@@ -145,7 +145,7 @@ export const untriedFiles = (
   });
 
 /** Whether something on the node needs this node's own instance of the service. */
-const isNeededOnNode = ({ topology, known, changes }: ChangeSet, service: Service): boolean => {
+const isNeededOnNode = ({ topology, clusterNode, changes }: ChangeSet, service: Service): boolean => {
   const dependants = changesOfKind(changes, 'restart').filter(
     ({ origin }) => origin === 'topology' || origin === 'systemd',
   );
@@ -155,7 +155,7 @@ const isNeededOnNode = ({ topology, known, changes }: ChangeSet, service: Servic
       (unit) => !hasUnit(service, unit) && serviceByUnit(topology, unit) !== undefined,
     ) ||
     topology.services.some(
-      ({ name, sameNode }) => known?.services.includes(name) && sameNode?.includes(service.name),
+      ({ name, sameNode }) => clusterNode?.services.includes(name) && sameNode?.includes(service.name),
     )
   );
 };
@@ -166,7 +166,7 @@ const isNeededOnNode = ({ topology, known, changes }: ChangeSet, service: Servic
  */
 const changedFileHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, topology, node, changes } = input;
-  return untriedFiles(cluster, changes).flatMap(({ unit }) => {
+  return filesChangedSinceStart(cluster, changes).flatMap(({ unit }) => {
     const service = serviceByUnit(topology, unit);
     if (service === undefined) return [];
     const workingMembers = membersOf(cluster, service.name).filter(canTakeOver);

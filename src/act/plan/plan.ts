@@ -4,39 +4,44 @@
  * refusal. Pure.
  */
 
-import type { Action, ActionRequest, ForeignAction, Plan, Skipped } from '../../model/action.ts';
-import { targetWord } from '../../model/actions/action-name.ts';
-import { isBuiltInReboot, type OwnCommand, ownCommandWords } from '../../model/actions/own-command.ts';
-import { clearable, isLimitedToNamedUnits, isRoot } from '../../model/actions/permissions.ts';
-import { RESUME, SUDO_WORDS, type SudoMode, verbCommands, verbs } from '../../model/actions/verbs.ts';
+import type { Action, ActionRequest, OtherConsoleAction, Plan, SkippedUnit } from '../../model/action.ts';
+import { targetShortName } from '../../model/actions/action-name.ts';
+import { type CustomCommand, isBuiltInReboot, timeLimitedArgv } from '../../model/actions/custom-command.ts';
+import { isLimitedToNamedUnits, isRoot, resettableUnitGroups } from '../../model/actions/permissions.ts';
+import { RESUME, SUDO_ARGV, type SudoMode, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { isSystemdSilent, nodeByName } from '../../model/lookup.ts';
 import type { NodeRights, UnitFacts } from '../../model/observation.ts';
 import { changedUnits, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
-import { valuesOf } from '../../model/propagation.ts';
+import { settingValues } from '../../model/propagation.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
-import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
-import { instancesWith, isSameService, topologyOn } from '../../model/topology/same-unit.ts';
+import { expectedStartupMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
+import { instancesWithUnits, isSameService, topologyOn } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isRunnableJob } from '../../model/unit.ts';
-import { type ActionContext, type AffectedUnits, affectedUnitsOf, newestFacts } from './affected-units.ts';
+import { isRunnableJob } from '../../model/unit-state.ts';
+import {
+  type ActionContext,
+  type AffectedUnits,
+  affectedUnitsOf,
+  newestUnitFacts,
+} from './affected-units.ts';
 import type { ChangeSet } from './changes.ts';
 import { changeSetOf, withUnitsToVerify } from './changes.ts';
+import { resolveConflicts, touchedUnits } from './conflicts.ts';
 import { type ForecastScope, forecastChanges } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
 import { hazardsOf } from './hazards.ts';
-import { highestOf, residualRisk } from './risk.ts';
+import { highestOfRisks, residualRisk } from './risk.ts';
 import { assessChanges } from './safety.ts';
 import { sideEffectsOf } from './side-effects.ts';
-import { touchedUnits, turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
   readonly cluster: Cluster;
   readonly sudo: boolean;
   /** sudo on the nodes asks for a password. */
-  readonly sudoAsks?: boolean;
+  readonly sudoNeedsPassword?: boolean;
   /** ssh settings for the command line that is shown; by default plain ssh. */
   readonly ssh?: SshLineSettings;
   /** Unfinished actions; none by default. */
@@ -55,13 +60,13 @@ const foreignActionsOf = (
   input: PlanInput,
   interrupts: boolean,
   units: readonly UnitName[],
-): readonly ForeignAction[] => {
+): readonly OtherConsoleAction[] => {
   const { running = [], target } = input;
   return running.flatMap(({ id, from, plan, phase, startedAtMs }) => {
     if (from === undefined || phase === 'done') return [];
     const isOnSameNode = plan.target.node === target.node;
     const mayConflict = isOnSameNode || (interrupts && verbs[plan.verb].interrupts);
-    const isShared = [...plan.units, ...plan.takesAlong].some(
+    const isShared = [...plan.units, ...plan.propagatesTo].some(
       (unit) => units.includes(unit) && isSameService(input.cluster, unit, plan.target.node, target.node),
     );
     return mayConflict && isShared
@@ -78,7 +83,7 @@ const skippedUnits = (
   { cluster, target }: PlanInput,
   namedUnits: readonly UnitName[],
   units: readonly UnitName[],
-): readonly Skipped[] =>
+): readonly SkippedUnit[] =>
   units.flatMap((unit) => {
     const condition = cluster.facts.conditions.get(target.node)?.get(unit);
     const isRelevant = namedUnits.includes(unit) || serviceByUnit(cluster.topology, unit) !== undefined;
@@ -96,12 +101,13 @@ const commandUnits = (
   rights: NodeRights | undefined,
 ) => {
   // While systemd does not answer, it is not known which of the units exist.
-  if (verb !== 'bring-up' || isSystemdSilent(cluster.facts.links.get(target.node))) return { names: units };
+  if (verb !== 'bring-up' || isSystemdSilent(cluster.facts.connections.get(target.node)))
+    return { names: units };
   const startableUnits = starts.filter(
-    (unit) => valuesOf(settings?.get(unit), 'RefuseManualStart').length === 0,
+    (unit) => settingValues(settings?.get(unit), 'RefuseManualStart').length === 0,
   );
   return isLimitedToNamedUnits(rights, verb)
-    ? { names: units, separately: clearable(rights, startableUnits).flat() }
+    ? { names: units, separately: resettableUnitGroups(rights, startableUnits).flat() }
     : { names: [...units, ...startableUnits] };
 };
 
@@ -119,18 +125,18 @@ const privilegesFor = (
   context: ActionContext,
   units: readonly UnitName[],
 ): Privileges => {
-  const { cluster, target, own, sudo, sudoAsks } = request;
+  const { cluster, target, customCommand, sudo, sudoNeedsPassword } = request;
   // A custom command runs as it is written, and `systemctl --user` needs no sudo.
-  if (own !== undefined && !isBuiltInReboot(own)) return { mode: 'none' };
-  if (own === undefined && units.some(isUserUnit))
-    return { mode: 'none', account: newestFacts(context, units[0] ?? '')?.account ?? { lingers: false } };
+  if (customCommand !== undefined && !isBuiltInReboot(customCommand)) return { mode: 'none' };
+  if (customCommand === undefined && units.some(isUserUnit))
+    return { mode: 'none', account: newestUnitFacts(context, units[0] ?? '')?.account ?? { lingers: false } };
   const rights = cluster.facts.rights.get(target.node);
   if (!sudo || isRoot(rights)) return { mode: 'none', rights };
-  return { mode: sudoAsks ? 'asks' : 'silent', rights };
+  return { mode: sudoNeedsPassword ? 'asks' : 'silent', rights };
 };
 
-const customCommandArgv = (command: OwnCommand, mode: SudoMode) =>
-  isBuiltInReboot(command) ? [...SUDO_WORDS[mode], ...command.run] : ownCommandWords(command);
+const customCommandArgv = (command: CustomCommand, mode: SudoMode) =>
+  isBuiltInReboot(command) ? [...SUDO_ARGV[mode], ...command.run] : timeLimitedArgv(command);
 
 /** Whether a signal has stopped the unit's main process, as opposed to systemd's freezer. */
 const isOnlySuspended = (unit: UnitFacts | undefined): boolean =>
@@ -149,10 +155,11 @@ const systemctlCommands = (
     ? touchedUnits(affected).filter((unit) => !unit.endsWith('.target'))
     : [];
   const needsResume =
-    context.verb === 'thaw' && affected.units.every((unit) => isOnlySuspended(newestFacts(context, unit)));
+    context.verb === 'thaw' &&
+    affected.units.every((unit) => isOnlySuspended(newestUnitFacts(context, unit)));
   return verbCommands(needsResume ? RESUME : spec, {
     ...commandUnits(context, affected, changeSet, rights),
-    cleared: clearable(rights, startLimitedUnits),
+    resetGroups: resettableUnitGroups(rights, startLimitedUnits),
     sudo: mode,
     account,
   });
@@ -160,13 +167,13 @@ const systemctlCommands = (
 
 /** Returns the cheap part of a plan, which needs no forecast: the units, the commands, and the refusals. */
 export const guardedAction = (request: PlanInput) => {
-  const { cluster, verb, target, own, running = [] } = request;
+  const { cluster, verb, target, customCommand, running = [] } = request;
   const { node } = target;
   const spec = verbs[verb];
   const clusterNode = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, clusterNode);
   const snapshot = cluster.facts.units.get(node);
-  const context: ActionContext = { verb, target, own, cluster, topology, known: clusterNode, snapshot };
+  const context: ActionContext = { verb, target, customCommand, cluster, topology, clusterNode, snapshot };
   const byTopology = affectedUnitsOf(context);
   const changeSet = changeSetOf(context, byTopology);
   const affected = withUnitsToVerify(context, byTopology, changeSet);
@@ -175,8 +182,8 @@ export const guardedAction = (request: PlanInput) => {
   const startingUnits = spec.needsHealth ? allUnits : [];
   const privileges = privilegesFor(request, context, affected.units);
   const { mode, rights } = privileges;
-  const commands = own
-    ? [customCommandArgv(own, mode)]
+  const commands = customCommand
+    ? [customCommandArgv(customCommand, mode)]
     : systemctlCommands(context, affected, changeSet, privileges);
   const refusals = [
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
@@ -190,7 +197,7 @@ const repairedInstances = ({ cluster, target, doneBefore = [] }: PlanInput): Rea
   new Set(
     doneBefore
       .filter((plan) => plan.target.node !== target.node)
-      .flatMap((plan) => instancesWith(cluster, plan.target.node, startedUnits(plan.changes)))
+      .flatMap((plan) => instancesWithUnits(cluster, plan.target.node, startedUnits(plan.changes)))
       .map(({ id }) => id),
   );
 
@@ -211,7 +218,7 @@ const displayedCommandLine = (
   mode: SudoMode,
   ssh: SshLineSettings | undefined,
 ): string => {
-  const node = context.known ?? { name: context.target.node };
+  const node = context.clusterNode ?? { name: context.target.node };
   if (mode !== 'asks') return sshCommandLine(node, command, ssh);
   // An operator types the password on a terminal, which hides it.
   const interactiveCommand = ['sudo', ...command.slice(command.indexOf('systemctl'))];
@@ -227,10 +234,10 @@ export const planAction = (request: PlanInput): Plan => {
   const { topology } = context;
   const { units } = affected;
   const skips = spec.needsHealth ? skippedUnits(request, units, allUnits) : [];
-  const { costs, behind } = turnOf(request, { verb, target, ...affected }, (running) =>
+  const { costs, behind } = resolveConflicts(request, { verb, target, ...affected }, (running) =>
     assess(request, changeSet, running),
   );
-  const firstUnit = newestFacts(context, units[0] ?? '');
+  const firstUnit = newestUnitFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...changeSet, running: request.running });
   const concurrentActions = foreignActionsOf(
     request,
@@ -238,30 +245,27 @@ export const planAction = (request: PlanInput): Plan => {
     changedUnits(changeSet.changes),
   );
   const { risk: forecastRisk, ...forecast } = costs;
-  const risk = highestOf([
-    forecastRisk,
-    residualRisk({ ...costs, target, hazards, beside: concurrentActions }),
-  ]);
+  const risk = highestOfRisks([forecastRisk, residualRisk({ ...costs, target, hazards, concurrentActions })]);
 
   return {
     verb,
     target,
-    ...(request.own && { own: request.own }),
+    ...(request.customCommand && { customCommand: request.customCommand }),
     ...(verb === 'rerun' && firstUnit && isRunnableJob(firstUnit) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected,
     commands,
     commandLines: commands.map((command) => displayedCommandLine(context, command, mode, ssh)),
-    expectedMs: expectedMs(topology, startingUnits),
+    expectedMs: expectedStartupMs(topology, startingUnits),
     ...forecast,
     refusals,
     ...(skips.length === 0 ? {} : { skips }),
     ...(effects.length === 0 ? {} : { effects }),
     ...(hazards.length === 0 ? {} : { hazards }),
-    ...(risk === undefined ? {} : { risk, typed: targetWord(target) }),
+    ...(risk === undefined ? {} : { risk, confirmationText: targetShortName(target) }),
     ...(behind.length === 0
       ? {}
-      : { behind: behind.map(({ id, plan }) => ({ id, verb: plan.verb, target: plan.target })) }),
-    ...(concurrentActions.length === 0 ? {} : { beside: concurrentActions }),
+      : { precedingActions: behind.map(({ id, plan }) => ({ id, verb: plan.verb, target: plan.target })) }),
+    ...(concurrentActions.length === 0 ? {} : { concurrentActions }),
   };
 };

@@ -3,21 +3,21 @@
 import { fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { PlannedChange, UnitChange } from '../../model/planned-change.ts';
-import { valuesOf } from '../../model/propagation.ts';
+import { settingValues } from '../../model/propagation.ts';
 import { serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   hasMaskedFile,
   isDisabled,
   isDownForGood,
   isEnabled,
   isEnabledUntilReboot,
-  isOnCall,
-  isRecurring,
   isStatic,
   isTransient,
+  isTriggeredOneshot,
   unitIn,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import type { NodeFacts } from './affected-units.ts';
 
 /** Whether a boot is expected to start a unit that pulls in others. A job that waits for its timer does not count. */
@@ -29,7 +29,7 @@ const startsAtBoot = ({ settings, snapshot }: NodeFacts, name: UnitName): boolea
 /** Returns the units that pull in this one at a boot. */
 const pulledInBy = (facts: NodeFacts, unit: UnitName): readonly UnitName[] =>
   (['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy'] as const)
-    .flatMap((name) => valuesOf(facts.settings?.get(unit), name))
+    .flatMap((name) => settingValues(facts.settings?.get(unit), name))
     .filter((parent) => startsAtBoot(facts, parent));
 
 /** Returns why the next boot would not start the unit; undefined if it would. */
@@ -55,9 +55,9 @@ const unitChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined =>
   const change = { kind: 'restart', node: facts.node, unit: name, origin: 'reboot' } as const;
   const unit = unitIn(facts.snapshot, name);
   if (unit === undefined) return change;
-  if (isRecurring(unit)) return undefined;
+  if (isTriggeredOneshot(unit)) return undefined;
   const staysDown = bootObstacle(facts, unit);
-  if (isDownForGood(unit) || isOnCall(unit)) {
+  if (isDownForGood(unit) || awaitsActivation(unit)) {
     // A unit that is enabled in any way may start, even if its return could not be relied on.
     const mayStart = staysDown === undefined || isEnabledUntilReboot(unit);
     return mayStart && !service.system ? { ...change, kind: 'start' } : undefined;
@@ -69,7 +69,7 @@ const unitChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined =>
 
 /** Returns the changes of a reboot of the node, beginning with the node itself. */
 export const rebootChanges = (facts: NodeFacts): readonly PlannedChange[] => {
-  const { topology, known, snapshot, node } = facts;
-  const units = known === undefined ? [] : watchedUnits(topology, known, snapshot);
+  const { topology, clusterNode, snapshot, node } = facts;
+  const units = clusterNode === undefined ? [] : watchedUnits(topology, clusterNode, snapshot);
   return [{ kind: 'node-down', node }, ...units.flatMap((unit) => unitChange(facts, unit) ?? [])];
 };

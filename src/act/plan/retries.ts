@@ -3,19 +3,20 @@
  * to the error. The operator may have corrected something that plasmatop cannot see, so a retry stays possible. Pure.
  */
 
-import { type Failure, repeatedFailure } from '../../diagnose/clues/failed-attempts.ts';
+import { type AttemptFailure, repeatedFailure } from '../../diagnose/clues/failed-attempts.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { displayedVerb, targetName, targetPhrase } from '../../model/actions/action-name.ts';
 import { STARTING_VERBS } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 
-const failureOf = (cluster: Cluster, { verb, target }: ActionRequest): Failure | undefined =>
+const failureOf = (cluster: Cluster, { verb, target }: ActionRequest): AttemptFailure | undefined =>
   STARTING_VERBS.includes(verb) ? repeatedFailure(cluster, target) : undefined;
 
 /** "restart iam on node02 failed 20 s ago". */
-const failedText = (action: ActionRequest, { agoMs }: Failure): string => {
+const failedText = (action: ActionRequest, { agoMs }: AttemptFailure): string => {
   const { verb, target } = action;
   const actionText =
     verb === 'bring-up'
@@ -32,8 +33,8 @@ const failedStep = (cluster: Cluster, step: NextStep, retry: ActionRequest): Nex
     id: `failed ${targetName(retry.target)}`,
     cause: step.cause,
     retry,
-    about: retry.target,
-    words: `${failedText(retry, failure)}; correct this first`,
+    manualTarget: retry.target,
+    message: `${failedText(retry, failure)}; correct this first`,
     why: failure.error,
     lastResort: step.lastResort,
     nodes: [retry.target.node],
@@ -63,10 +64,10 @@ export const withFailedSteps = (
     resultSteps.push(...(hasFailed ? failedSteps : [step]));
   }
   const failedTargets = new Set(resultSteps.flatMap(({ retry }) => (retry ? targetName(retry.target) : [])));
-  const isRedundant = ({ isVague, about, nodes }: NextStep): boolean =>
+  const isRedundant = ({ isVague, manualTarget, nodes }: NextStep): boolean =>
     isVague === true &&
-    about !== undefined &&
-    nodes.every((node) => failedTargets.has(targetName({ ...about, node })));
+    manualTarget !== undefined &&
+    nodes.every((node) => failedTargets.has(targetName({ ...manualTarget, node })));
   return resultSteps.filter((step) => !isRedundant(step));
 };
 

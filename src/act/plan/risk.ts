@@ -5,10 +5,11 @@
  */
 
 import { inSentence } from '../../diagnose/impact/user-impact.ts';
-import type { ForeignAction, Plan, Risk } from '../../model/action.ts';
+import type { OtherConsoleAction, Plan, Risk } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { formatAge, sentenceList, shortList } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { sentenceList, shortList } from '../../model/text/phrases.ts';
 
 type RiskTexts = { readonly would: string; readonly sentence: string };
 
@@ -51,15 +52,15 @@ export const residualRisk = ({
   target,
   changes,
   hazards = [],
-  beside = [],
-}: Pick<Plan, 'target' | 'changes' | 'hazards' | 'beside'>): Risk | undefined => {
+  concurrentActions = [],
+}: Pick<Plan, 'target' | 'changes' | 'hazards' | 'concurrentActions'>): Risk | undefined => {
   // Another console's action on this node requires the typed name, which is the only way to overrule its note.
-  if (hazards.length > 0 || beside.some((other) => other.target.node === target.node))
+  if (hazards.length > 0 || concurrentActions.some((other) => other.target.node === target.node))
     return { kind: 'hazard' };
   return changes.every(({ isSafe }) => isSafe) ? undefined : { kind: 'unproved' };
 };
 
-export const riskWords = (risk: Risk): RiskTexts => RISKS[risk.kind](titlesOf(risk));
+export const riskTexts = (risk: Risk): RiskTexts => RISKS[risk.kind](titlesOf(risk));
 
 const HIGHEST_FIRST = Object.keys(RISKS);
 
@@ -91,23 +92,23 @@ const mergeRisks = (one: Risk, other: Risk): Risk => {
 };
 
 /** Returns the highest of the risks; undefined if there is none. */
-export const highestOf = (risks: readonly (Risk | undefined)[]): Risk | undefined => {
+export const highestOfRisks = (risks: readonly (Risk | undefined)[]): Risk | undefined => {
   const [first, ...otherRisks] = risks.filter((risk) => risk !== undefined);
   return first && otherRisks.reduce(mergeRisks, first);
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
-const foreignActionText = ({ from, verb, target, sinceMs }: ForeignAction, nowMs: number): string =>
-  `${from} has been ${verbs[verb].doing} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
+const foreignActionText = ({ from, verb, target, sinceMs }: OtherConsoleAction, nowMs: number): string =>
+  `${from} has been ${verbs[verb].progressive} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
 
-const describeEach = (actions: readonly ForeignAction[], nowMs: number): readonly string[] => [
+const describeEach = (actions: readonly OtherConsoleAction[], nowMs: number): readonly string[] => [
   ...new Map(actions.map((action) => [action.id, foreignActionText(action, nowMs)])).values(),
 ];
 
 /** Describes the actions of other consoles that concern these plans, each once. */
 export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): readonly string[] =>
   describeEach(
-    plans.flatMap(({ beside = [] }) => beside),
+    plans.flatMap(({ concurrentActions = [] }) => concurrentActions),
     nowMs,
   );
 
@@ -116,12 +117,12 @@ export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): reado
  * no `actions`.
  */
 export const foreignActionsSentence = (
-  actions: readonly ForeignAction[],
+  actions: readonly OtherConsoleAction[],
   risk: Risk | undefined,
   nowMs: number,
 ): string => {
   const actionsText = sentenceList(describeEach(actions, nowMs));
   return actionsText === '' || risk === undefined
     ? actionsText
-    : `${actionsText}, and this would ${riskWords(risk).would} now`;
+    : `${actionsText}, and this would ${riskTexts(risk).would} now`;
 };

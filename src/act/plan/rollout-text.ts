@@ -12,14 +12,14 @@ import {
   targetName,
   verbPhrase,
 } from '../../model/actions/action-name.ts';
-import { isBuiltInReboot } from '../../model/actions/own-command.ts';
+import { isBuiltInReboot } from '../../model/actions/custom-command.ts';
 import { singleActionOf, singlePlanOf } from '../../model/actions/rollouts.ts';
-import { endedWell } from '../../model/actions/verbs.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 
 /** The verb followed by a space; empty for a reboot, whose name already begins with its verb. */
-const verbPrefix = ({ verb, own, steps }: RolloutPlan): string => {
-  if (isBuiltInReboot(own)) return '';
+const verbPrefix = ({ verb, customCommand, steps }: RolloutPlan): string => {
+  if (isBuiltInReboot(customCommand)) return '';
   return steps[0]?.plan.isJob && verb !== 'fix' ? 'run ' : `${verbPhrase(verb)} `;
 };
 
@@ -30,10 +30,10 @@ export const rolloutName = (plan: RolloutPlan): string => {
 };
 
 /** Returns the rollout's name, or counts the remaining targets if some of the requested ones are left out. */
-const scopeText = ({ name, own, targets, steps }: RolloutPlan): string => {
+const scopeText = ({ name, customCommand, targets, steps }: RolloutPlan): string => {
   if (steps.length === 0 || steps.length === targets.length) return name;
   const count = `${steps.length} of ${targets.length}`;
-  if (own !== undefined) return `${own.name} on ${count} nodes`;
+  if (customCommand !== undefined) return `${customCommand.name} on ${count} nodes`;
   const services = new Set(
     targets.map((target) => (target.kind === 'instance' ? target.service : undefined)),
   );
@@ -64,31 +64,35 @@ export const RECOVERING = 'waiting for the cluster to recover';
  */
 export const actionCountText = ({ steps }: Rollout): string => {
   const endedSteps = steps.filter(({ state }) => state === 'ended');
-  const doneCount = endedSteps.filter(({ action }) => endedWell(action?.outcome)).length;
+  const doneCount = endedSteps.filter(({ action }) => isGoodOutcome(action?.outcome)).length;
   const failureNote = endedSteps.length > doneCount ? `, ${endedSteps.length - doneCount} unsuccessful` : '';
   return `${doneCount} of ${steps.length} done${failureNote}`;
 };
 
 /** Describes the running steps, as in "working on node02, then stopping". */
-const runningText = ({ plan, asked, steps, words }: Rollout): string => {
+const runningText = ({ plan, pendingRequest, steps, message }: Rollout): string => {
   const labels = steps.flatMap((step) => (step.state === 'running' ? stepLabel(plan, step.plan.target) : []));
   const stepsText = labels.length > 3 ? `${labels.length} steps` : labels.join(', ');
-  const requestNote = asked === undefined ? '' : { pause: ', then pausing', abort: ', then stopping' }[asked];
+  const requestNote =
+    pendingRequest === undefined ? '' : { pause: ', then pausing', abort: ', then stopping' }[pendingRequest];
   // Only a fix continues after a failure.
-  const failedStep = steps.findLast(({ state, action }) => state === 'ended' && !endedWell(action?.outcome));
+  const failedStep = steps.findLast(
+    ({ state, action }) => state === 'ended' && !isGoodOutcome(action?.outcome),
+  );
   const failure =
     failedStep && plan.verb === 'fix' && `${stepLabel(plan, failedStep.plan.target)} did not help`;
-  return [failure, `${stepsText === '' ? 'starting' : `working on ${stepsText}`}${requestNote}`, words]
+  return [failure, `${stepsText === '' ? 'starting' : `working on ${stepsText}`}${requestNote}`, message]
     .filter(Boolean)
     .join('; ');
 };
 
 /** Describes what the rollout does now, such as "node03 is next, waiting for ssh to node03", or how it ended. */
 export const rolloutText = (rollout: Rollout): string => {
-  const { plan, state, steps, words } = rollout;
+  const { plan, state, steps, message } = rollout;
   const singleAction = singleActionOf(rollout);
-  if (singleAction !== undefined) return singleAction.outcome === 'refused' ? `refused: ${words}` : words;
+  if (singleAction !== undefined) return singleAction.outcome === 'refused' ? `refused: ${message}` : message;
   if (state === 'running') return runningText(rollout);
-  const nextStep = state === 'gate' && words !== RECOVERING && steps.find((step) => step.state === 'waiting');
-  return nextStep ? `${stepLabel(plan, nextStep.plan.target)} is next, ${words}` : words;
+  const nextStep =
+    state === 'gate' && message !== RECOVERING && steps.find((step) => step.state === 'waiting');
+  return nextStep ? `${stepLabel(plan, nextStep.plan.target)} is next, ${message}` : message;
 };

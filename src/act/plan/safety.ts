@@ -4,14 +4,14 @@
  * sufficient for a plain yes: the plan must also be free of hazards and of forecast losses. Pure.
  */
 
-import { isAsync } from '../../diagnose/health/quorum.ts';
+import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import {
   type AssessedChange,
   changedUnits,
@@ -22,13 +22,27 @@ import {
   type UnitChange,
   unproved,
 } from '../../model/planned-change.ts';
-import { isOneshot, valuesOf } from '../../model/propagation.ts';
+import { isOneshot, settingValues } from '../../model/propagation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
-import { isActivating, isArmed, isFailing, isInactive, isRecurring, isUp, unitIn } from '../../model/unit.ts';
+import {
+  isActivating,
+  isFailing,
+  isInactive,
+  isTriggerActive,
+  isTriggeredOneshot,
+  isUp,
+  unitIn,
+} from '../../model/unit-state.ts';
 import { isVoting } from '../../model/votes.ts';
 import type { ChangeSet } from './changes.ts';
-import { downMeanwhile, type ForecastScope, forecastChanges, hasSilentPort, holdsVote } from './forecast.ts';
+import {
+  createDownPredicate,
+  type ForecastScope,
+  forecastChanges,
+  hasSilentPort,
+  holdsVote,
+} from './forecast.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
@@ -50,7 +64,7 @@ const memberOf = ({ cluster, topology, node }: ChangeSet, unit: UnitName): Membe
 
 /** Returns the instances that neither this action nor a concurrent one takes down. */
 const remainingMembers = (input: SafetyInput, { service }: Member): readonly InstanceState[] => {
-  const isDown = downMeanwhile(input, interruptedUnits(input.changes));
+  const isDown = createDownPredicate(input, interruptedUnits(input.changes));
   return membersOf(input.cluster, service.name).filter(({ node }) => !isDown(service, node));
 };
 
@@ -77,7 +91,7 @@ const quorumSafety = (input: SafetyInput, member: Member): Safety => {
   if (forecast === undefined) return unproved('the other members of its group are not watched');
   if (holdsVote(cluster, member.service, node) === false)
     return votelessSafety(input, member, forecast.needed);
-  if (forecast.doubt !== undefined) return unproved(forecast.doubt);
+  if (forecast.uncertainty !== undefined) return unproved(forecast.uncertainty);
   if (forecast.during >= forecast.needed) return safe('the quorum holds without it');
   const restoredVoters = remainingMembers(input, member).filter(
     (peer) => repairedBefore.has(peer.id) && holdsVote(cluster, member.service, peer.node) === false,
@@ -94,12 +108,12 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
   const isElected = service.quorum !== undefined;
   if (instance.raft === 'leader') {
     if (!isElected) return unproved('it is a primary, and no replica is known to take over by itself');
-    const successor = peers.find((peer) => canTakeOver(peer) && peer.replica?.standing === 'current');
+    const successor = peers.find((peer) => canTakeOver(peer) && peer.replica?.status === 'current');
     return successor
       ? safe(`an up-to-date replica on ${successor.node} can take over`)
       : unproved('it is the primary, and no healthy replica is known to be up to date');
   }
-  const isReplica = isElected || instance.raft !== undefined || instance.replica?.standing === 'behind';
+  const isReplica = isElected || instance.raft !== undefined || instance.replica?.status === 'behind';
   if (!isReplica) return unproved('it may be a primary');
   const primary = peers.find((peer) => peer.raft === 'leader' && !doesNoWork(peer));
   return primary
@@ -128,9 +142,9 @@ const redundancySafety = (input: SafetyInput, member: Member): Safety => {
   const voteSafety = service.quorum && quorumSafety(input, member);
   if (voteSafety?.isSafe === false) return voteSafety;
   // A primary that rejects writes, for example with a full disk, may have data that exists only in its memory.
-  const isPrimary = isAsync(service) && instance.raft === 'leader';
+  const isPrimary = replicatesAsynchronously(service) && instance.raft === 'leader';
   if (doesNoWork(instance) && !isPrimary) return safe('it serves no requests now');
-  if (isAsync(service)) return replicationSafety(input, member);
+  if (replicatesAsynchronously(service)) return replicationSafety(input, member);
   return voteSafety ?? peerSafety(input, member);
 };
 
@@ -140,7 +154,7 @@ const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitC
   if (unit && (isInactive(unit) || (isFailing(unit) && !isUp(unit)))) return safe('it is not running');
   if (staysDown !== undefined) return unproved(`it would not start again, because ${staysDown}`);
   const isStep = stepByName(input.topology, name) !== undefined;
-  const isJob = isStep || member?.service.job === true || (unit !== undefined && isRecurring(unit));
+  const isJob = isStep || member?.service.job === true || (unit !== undefined && isTriggeredOneshot(unit));
   if (isJob && (isActivating(unit) || (!isStep && unit?.mainPid !== undefined)))
     return unproved('it is a job that has not finished');
   if (isStep) return BOOT_STEP;
@@ -155,7 +169,7 @@ const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
   if (stepByName(topology, unit) !== undefined) return BOOT_STEP;
   if (isPassive(unit)) return NO_PROCESS;
   // A one-shot unit that remains active often stands for something that keeps running, such as containers.
-  if (isOneshot(settings?.get(unit)) && valuesOf(settings?.get(unit), 'RemainAfterExit').length === 0)
+  if (isOneshot(settings?.get(unit)) && settingValues(settings?.get(unit), 'RemainAfterExit').length === 0)
     return safe('it is a one-shot unit, which runs at every such start');
   if (settings?.get(unit)?.wasSkipped) return safe('systemd skipped its last start because of a condition');
   const startsBootTarget = changedUnits(changes).includes(topology.firstBoot.ready.unit);
@@ -192,7 +206,7 @@ const DEFAULT_START_LIMIT_MS = 10_000;
 
 /** A reset also clears the start limit, which may be all that keeps a timer from running a broken job again. */
 const resetSafety = ({ cluster, snapshot, node }: SafetyInput, { unit }: UnitChange): Safety => {
-  const trigger = unitIn(snapshot, unit)?.triggers?.find(isArmed);
+  const trigger = unitIn(snapshot, unit)?.triggers?.find(isTriggerActive);
   const relations = cluster.facts.relations.get(node)?.find((entry) => entry.unit === unit);
   const mayBeHeldBack =
     relations === undefined || (relations.startLimit?.withinMs ?? 0) > DEFAULT_START_LIMIT_MS;

@@ -7,7 +7,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 
 /**
  * Whether another node sees our ssh connection come from this one. Unlike ssh_config, this evidence holds for any
@@ -30,7 +30,10 @@ const isJumpHost = ({ facts, inventory }: Cluster, node: NodeName): boolean => {
 
 /** Returns how the console depends on the node; undefined if it keeps working while the node is down. */
 export const hostRoleOf = (cluster: Cluster, node: NodeName): 'own-host' | 'jump-host' | undefined => {
-  if (nodeByName(cluster.inventory, node)?.ssh === THIS_HOST || cluster.facts.shutdown.get(node)?.isOwnHost)
+  if (
+    nodeByName(cluster.inventory, node)?.ssh === THIS_HOST ||
+    cluster.facts.shutdown.get(node)?.isConsoleHost
+  )
     return 'own-host';
   return isJumpHost(cluster, node) ? 'jump-host' : undefined;
 };

@@ -11,14 +11,14 @@ import {
   JOB_TYPES,
   removedDirectories,
   type SettingName,
-  valuesOf,
+  settingValues,
 } from '../../model/propagation.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { unitIn } from '../../model/unit.ts';
+import { unitIn } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
-import { isPassive, NAMED_MAX, unitList } from './unit-names.ts';
+import { isPassive, MAX_LISTED_UNITS, unitList } from './unit-names.ts';
 
 type JobType = UnitChange['kind'];
 
@@ -89,7 +89,7 @@ const nodeActionRule =
 const handlerRule =
   (setting: 'OnFailure' | 'OnSuccess', when: string, triggeringJobTypes: readonly JobType[]): Rule =>
   (units, { input, name, job, settings }) => {
-    const [mode = 'replace'] = valuesOf(settings, `${setting}JobMode`);
+    const [mode = 'replace'] = settingValues(settings, `${setting}JobMode`);
     if (mode !== 'replace' && mode !== 'fail')
       return [unpredictableHazard(name, `${setting}JobMode=${mode}`)];
     const areOrdinaryServices = units.every(
@@ -101,7 +101,7 @@ const handlerRule =
     );
     return areOrdinaryServices && !isWatched && !triggeringJobTypes.includes(job.kind)
       ? [['effect', `${unitList(units)} will start if ${name} ${when} (${setting}=)`]]
-      : [unpredictableHazard(name, `${setting}=${units.slice(0, NAMED_MAX).join(' ')}`)];
+      : [unpredictableHazard(name, `${setting}=${units.slice(0, MAX_LISTED_UNITS).join(' ')}`)];
   };
 
 /** Builds the rule for `RefuseManual…=`, which applies only to units that a command names. */
@@ -134,7 +134,7 @@ const reactivationRule =
 
 const stopWhenUnneededRule: Rule = (units, context) =>
   stillRunning(context, units)
-    .filter((unit) => valuesOf(context.settingsByUnit.get(unit), 'StopWhenUnneeded').length > 0)
+    .filter((unit) => settingValues(context.settingsByUnit.get(unit), 'StopWhenUnneeded').length > 0)
     .map((unit) => [
       isPassive(unit) ? 'effect' : 'hazard',
       `${unitLabel(unit)} stops too, unless another unit needs it (StopWhenUnneeded=)`,
@@ -146,7 +146,7 @@ const sharedDirectoryRule: Rule = (_, context) => {
   return stillRunning(context, [...settingsByUnit.keys()])
     .filter((unit) => !hasJobOfType(context, unit, 'restart'))
     .filter((unit) =>
-      valuesOf(settingsByUnit.get(unit), 'RuntimeDirectory').some((directory) =>
+      settingValues(settingsByUnit.get(unit), 'RuntimeDirectory').some((directory) =>
         directories.includes(directory),
       ),
     )
@@ -218,7 +218,7 @@ const workloadEffects = ({ job, name, settings }: Context): readonly SideEffect[
 
 const settingEffects = (context: Context): readonly SideEffect[] =>
   RULES.flatMap(([setting, types, rule]) => {
-    const values = valuesOf(context.settings, setting);
+    const values = settingValues(context.settings, setting);
     return values.length > 0 && types.includes(context.job.kind) ? rule(values, context) : [];
   });
 

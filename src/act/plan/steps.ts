@@ -4,18 +4,18 @@
  * screen, `status` and the automatic fix all use this list. Pure.
  */
 
-import { nextSteps, RUNNING } from '../../diagnose/next-steps.ts';
+import { nextSteps, RUNNING_UNIT_STATE } from '../../diagnose/next-steps.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { maintenanceFor, maintenanceOnUnit, maintenanceOwner } from '../../model/maintenance.ts';
+import { maintenanceFor, maintenanceOnUnit, maintenanceOwner } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
-import { afterStarts, promotionHazards } from './hazards.ts';
-import { managedHazards } from './managed.ts';
+import { hasFailed, isFailing, runsMainCommand } from '../../model/unit-state.ts';
+import { managedHazards } from './cluster-manager-hazards.ts';
+import { projectAfterStarts, promotionHazards } from './hazards.ts';
 import { guardedAction } from './plan.ts';
 import { withFailedSteps } from './retries.ts';
 
@@ -37,17 +37,21 @@ export const withUnits = (
 };
 
 /** Projects the cluster to the moment when the start attempts that run on the node have failed, like those before. */
-export const betweenTries = (cluster: Cluster, node: NodeName): Cluster =>
+export const projectBetweenRestarts = (cluster: Cluster, node: NodeName): Cluster =>
   withUnits(cluster, node, (unit) => isFailing(unit) && runsMainCommand(unit) && { sub: 'auto-restart' });
 
 /** Projects the cluster to the moment when these units of the action's node are running. */
-export const whenUp = (
+export const projectUnitsRunning = (
   cluster: Cluster,
   { verb, target }: ActionRequest,
   runningUnits: readonly UnitName[],
 ): Cluster => {
   if (runningUnits.length === 0) return cluster;
-  const { facts } = withUnits(cluster, target.node, ({ unit }) => runningUnits.includes(unit) && RUNNING);
+  const { facts } = withUnits(
+    cluster,
+    target.node,
+    ({ unit }) => runningUnits.includes(unit) && RUNNING_UNIT_STATE,
+  );
   // Only a rerun checks the health of its requirements, and copying the instances of a large cluster is costly.
   if (verb !== 'rerun') return { ...cluster, facts };
   const instances = new Map(cluster.instances);
@@ -59,11 +63,11 @@ export const whenUp = (
 };
 
 /** Checks the action against the guard, without regard to other actions that are running. */
-export const askGuard = (cluster: Cluster, action: ActionRequest) =>
+export const runGuard = (cluster: Cluster, action: ActionRequest) =>
   guardedAction({ ...action, cluster, sudo: cluster.facts.rights.get(action.target.node)?.by === 'sudo' });
 
 /** The reason why the console will not run the action as a step; undefined if there is none. */
-const objectionTo = ({ changeSet, refusals }: ReturnType<typeof askGuard>): string | undefined =>
+const objectionTo = ({ changeSet, refusals }: ReturnType<typeof runGuard>): string | undefined =>
   refusals[0] ?? managedHazards(changeSet)[0] ?? promotionHazards(changeSet)[0];
 
 /** Returns a maintenance window that covers the action's target or one of its `units`, if there is one. */
@@ -81,8 +85,10 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
     const startedEarlier = startedUnitsByNode.get(action.target.node) ?? [];
     // A rerun is refused while a start is under way, so in a crash loop the steps would change with each attempt.
     const clusterAtStep =
-      action.verb === 'rerun' ? betweenTries(projectedCluster, action.target.node) : projectedCluster;
-    const guardResult = askGuard(whenUp(clusterAtStep, action, startedEarlier), action);
+      action.verb === 'rerun'
+        ? projectBetweenRestarts(projectedCluster, action.target.node)
+        : projectedCluster;
+    const guardResult = runGuard(projectUnitsRunning(clusterAtStep, action, startedEarlier), action);
     const { affected } = guardResult;
     const maintenance = blockingMaintenance(cluster, action, [...affected.units, ...affected.starts]);
     const refusal =
@@ -92,7 +98,7 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
       continue;
     }
     startedUnitsByNode.set(action.target.node, [...startedEarlier, ...affected.units, ...affected.starts]);
-    projectedCluster = afterStarts(projectedCluster, { ...action, ...affected });
+    projectedCluster = projectAfterStarts(projectedCluster, { ...action, ...affected });
   }
   return refusalsById;
 };
@@ -117,16 +123,16 @@ export const plannedSteps = (cluster: Cluster): readonly NextStep[] => {
  */
 export const actionsFor = (
   cluster: Cluster,
-  { retry, action = retry, about, nodes }: NextStep,
+  { retry, action = retry, manualTarget, nodes }: NextStep,
 ): readonly ActionRequest[] => {
   if (action !== undefined) return [action];
-  if (about?.kind !== 'instance') return [];
+  if (manualTarget?.kind !== 'instance') return [];
   return nodes.flatMap((node) => {
-    const rerun: ActionRequest = { verb: 'rerun', target: { ...about, node } };
+    const rerun: ActionRequest = { verb: 'rerun', target: { ...manualTarget, node } };
     const unit = subjectUnit(cluster, rerun.target);
     const isRetried =
       unit !== undefined && isFailing(unit) && !hasFailed(unit) && !maintenanceFor(cluster, rerun.target);
-    return isRetried && objectionTo(askGuard(betweenTries(cluster, node), rerun)) === undefined
+    return isRetried && objectionTo(runGuard(projectBetweenRestarts(cluster, node), rerun)) === undefined
       ? [rerun]
       : [];
   });

@@ -5,8 +5,8 @@
 
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { isFailedReading } from '../../model/answers.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { isFailedReading } from '../../model/collector-results.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf, unitOn } from '../../model/lookup.ts';
 import {
@@ -15,11 +15,11 @@ import {
   type PlannedChange,
   type UnitChange,
 } from '../../model/planned-change.ts';
-import { removedDirectories, valuesOf } from '../../model/propagation.ts';
-import { instancesWith } from '../../model/topology/same-unit.ts';
+import { removedDirectories, settingValues } from '../../model/propagation.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
-import { hasProcesses } from '../../model/unit.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitContents } from '../../model/unit-contents.ts';
+import { hasProcesses } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 
 /** Limits the commands that one action causes in a large cluster. */
@@ -30,7 +30,7 @@ const interruptions = (changes: readonly PlannedChange[]): readonly UnitChange[]
 
 /** Returns the healthy instances on other nodes with which the changed unit is compared. */
 const peersOf = (cluster: Cluster, { node, unit }: UnitChange): readonly InstanceState[] =>
-  instancesWith(cluster, node, [unit])
+  instancesWithUnits(cluster, node, [unit])
     .flatMap(({ service }) => membersOf(cluster, service))
     .filter((peer) => peer.node !== node && canTakeOver(peer))
     .slice(0, MAX_PEERS);
@@ -52,7 +52,9 @@ const readingFailed = ({ facts }: Cluster, node: NodeName): boolean =>
 const unreadText = (node: NodeName): string => `the processes and sockets of ${node} could not be read`;
 
 const endsAllProcesses = ({ settings }: ChangeSet, { unit, kind, origin }: UnitChange): boolean =>
-  kind === 'kill' || origin === 'reboot' || !valuesOf(settings?.get(unit), 'KillMode').includes('process');
+  kind === 'kill' ||
+  origin === 'reboot' ||
+  !settingValues(settings?.get(unit), 'KillMode').includes('process');
 
 /**
  * Warns of work that only this instance does. Many services detach a process by design, as Patroni does with
@@ -79,7 +81,7 @@ const uniqueWorkHazards = (input: ChangeSet, change: UnitChange): readonly strin
   const isOnlyListener =
     targetContents.listensOnNetwork &&
     !peerContents.some(({ listensOnNetwork }) => listensOnNetwork) &&
-    !instancesWith(cluster, node, [targetContents.unit]).some(doesNoWork);
+    !instancesWithUnits(cluster, node, [targetContents.unit]).some(doesNoWork);
   return isOnlyListener
     ? [...lostPrograms, `${name} accepts connections from other hosts, and its peers do not`]
     : lostPrograms;

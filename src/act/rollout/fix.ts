@@ -12,21 +12,28 @@ import type { Cluster } from '../../model/cluster.ts';
 import { causeOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { allDependencies, serviceByUnit } from '../../model/topology/graph.ts';
-import { isUp } from '../../model/unit.ts';
-import { failedSharesOf } from '../outcome/requests.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { requestFailuresByService } from '../outcome/requests.ts';
 import { unprovedTexts } from '../plan/change-text.ts';
-import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
-import { afterStarts } from '../plan/hazards.ts';
+import { fixCandidateSteps, stepsOmittedFromFix, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
+import { projectAfterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
-import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
-import { withRestoredVotes, worstOf } from './forecast.ts';
+import {
+  actionsFor,
+  plannedSteps,
+  projectBetweenRestarts,
+  projectUnitsRunning,
+  runGuard,
+  withUnits,
+} from '../plan/steps.ts';
+import { withRestoredVotes, worstQuorumForecasts } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
 import { isHarmless, roleOf, stagesOf } from './order.ts';
 import { conflictingRollout, type Planning, planRollout, TARGETS_MAX, totalsOf } from './plan.ts';
 
 /** Returns the actions that the diagnosis recommends now, in order. */
 export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
-  consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step));
+  fixCandidateSteps(cluster).flatMap((step) => actionsFor(cluster, step));
 
 const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
@@ -34,12 +41,12 @@ const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 const planAfter = (input: Planning, action: ActionRequest, earlierPlans: readonly Plan[]): Plan => {
   const { node } = action.target;
   const earlierOnNode = earlierPlans.filter(({ target }) => target.node === node);
-  const stoppedByReruns = earlierOnNode.flatMap((plan) => (plan.verb === 'rerun' ? plan.takesAlong : []));
+  const stoppedByReruns = earlierOnNode.flatMap((plan) => (plan.verb === 'rerun' ? plan.propagatesTo : []));
   const startedEarlier = earlierOnNode.flatMap(({ units, starts }) => [...units, ...starts]);
-  let cluster = betweenTries(earlierPlans.reduce(afterStarts, input.cluster), node);
+  let cluster = projectBetweenRestarts(earlierPlans.reduce(projectAfterStarts, input.cluster), node);
   if (action.verb === 'bring-up')
     cluster = withUnits(cluster, node, ({ unit }) => stoppedByReruns.includes(unit) && STOPPED);
-  cluster = whenUp(cluster, action, startedEarlier);
+  cluster = projectUnitsRunning(cluster, action, startedEarlier);
   return planAction({ ...input, ...action, cluster, doneBefore: earlierPlans });
 };
 
@@ -76,7 +83,7 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
     if (reason === undefined) plans.set(name, plan);
     else leftOut.set(name, { target: action.target, why: reason });
   }
-  const unconsideredTargets = unconsidered(input.cluster).filter(
+  const unconsideredTargets = stepsOmittedFromFix(input.cluster).filter(
     ({ target }) => !plans.has(targetName(target)),
   );
   return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...unconsideredTargets] };
@@ -109,7 +116,7 @@ const planFix = (input: Planning): RolloutPlan => {
     gated: true,
     why: '',
     leftOut,
-    quorum: worstOf(plans, plans, true),
+    quorum: worstQuorumForecasts(plans, plans, true),
     refusals: [...(plans.length === 0 ? [noStepsReason] : []), ...conflictingRollout(targets, rollouts)],
   };
 };
@@ -151,10 +158,11 @@ const refreshPlan = (
   confirmed: Plan,
   recommendedActions = fixActions(cluster),
 ): Plan | string => {
-  const { affected, refusals } = askGuard(cluster, confirmed);
+  const { affected, refusals } = runGuard(cluster, confirmed);
   if (!recommendedActions.some((action) => covers(cluster, confirmed, action))) {
     const refusedStep = plannedSteps(cluster).find(
-      ({ isRefused, about }) => isRefused && about && targetName(about) === targetName(confirmed.target),
+      ({ isRefused, manualTarget }) =>
+        isRefused && manualTarget && targetName(manualTarget) === targetName(confirmed.target),
     );
     return refusedStep?.why ?? (cluster.causes.length === 0 ? 'no longer needed' : 'not needed at present');
   }
@@ -162,14 +170,14 @@ const refreshPlan = (
   if (reason !== undefined) return reason;
   // The dependants of a unit that keeps failing are queued at one moment and stopped at the next.
   const queuedDependants = confirmed.leavesStopped.filter(
-    (unit) => affected.takesAlong.includes(unit) && !isUp(unitOn(cluster, confirmed.target.node, unit)),
+    (unit) => affected.propagatesTo.includes(unit) && !isUp(unitOn(cluster, confirmed.target.node, unit)),
   );
   const starts = confirmed.starts.filter((unit) => affected.starts.includes(unit));
-  return { ...confirmed, starts, takesAlong: [...confirmed.takesAlong, ...queuedDependants] };
+  return { ...confirmed, starts, propagatesTo: [...confirmed.propagatesTo, ...queuedDependants] };
 };
 
 /** Returns why a confirmed step cannot run now; undefined if it can. */
-export const whyNotNow = (cluster: Cluster, confirmed: Plan): string | undefined => {
+export const fixStepObstacle = (cluster: Cluster, confirmed: Plan): string | undefined => {
   const current = refreshPlan(cluster, confirmed);
   return typeof current === 'string' ? current : undefined;
 };
@@ -216,15 +224,15 @@ const hasUncheckableInstance = (cluster: Cluster): boolean =>
 
 const isAnyStillRecommended = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   plannedSteps(cluster).some((nextStep) => {
-    const target = nextStep.about ?? nextStep.action?.target;
+    const target = nextStep.manualTarget ?? nextStep.action?.target;
     return target !== undefined && steps.some(({ plan }) => targetName(target) === targetName(plan.target));
   });
 
 /** Whether nothing is down or recovering, no requests fail, and none of these steps is recommended any more. */
 export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
-  cluster.oldMs === undefined &&
+  cluster.oldestOutdatedAgeMs === undefined &&
   cluster.verdict !== 'down' &&
-  failedSharesOf(cluster).size === 0 &&
+  requestFailuresByService(cluster).size === 0 &&
   !hasSilentService(cluster, steps) &&
   !isRecovering(cluster) &&
   !isAnythingDown(cluster) &&

@@ -9,7 +9,7 @@ import type { PlannedStep } from '../../model/rollout.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { highestOf, isHigherRisk, residualRisk, riskRank } from '../plan/risk.ts';
+import { highestOfRisks, isHigherRisk, residualRisk, riskRank } from '../plan/risk.ts';
 
 /** Returns the quorum groups in which a step restores a vote that is missing now. */
 const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readonly ServiceName[] =>
@@ -45,12 +45,12 @@ export const withRestoredVotes = (topology: Topology, plan: Plan, earlier: reado
   // Units that stay stopped are a risk that no restored vote removes.
   if (!brokeQuorum || plan.skips !== undefined || quorum.some(({ breaks }) => breaks))
     return { ...plan, quorum };
-  if (quorum.some(({ doubt }) => doubt !== undefined))
+  if (quorum.some(({ uncertainty }) => uncertainty !== undefined))
     return { ...plan, quorum, users: [], risk: { kind: 'unknown-votes' } };
-  const { typed, risk: _, ...fields } = plan;
+  const { confirmationText, risk: _, ...fields } = plan;
   // No restored vote removes a hazard, or proves another change safe.
   const risk = residualRisk(plan);
-  return { ...fields, quorum, users: [], ...(risk && { risk, typed }) };
+  return { ...fields, quorum, users: [], ...(risk && { risk, confirmationText }) };
 };
 
 /** Gives all parallel steps the highest risk among them, because each runs while the others are down. */
@@ -62,13 +62,16 @@ export const withSharedRisk = (steps: readonly PlannedStep[]): readonly PlannedS
 };
 
 /** Returns the highest risk of the plans, and the name that the operator must type to accept it. */
-export const highestRisk = (plans: readonly Plan[]): Pick<Plan, 'typed' | 'risk'> => {
+export const highestRisk = (plans: readonly Plan[]): Pick<Plan, 'confirmationText' | 'risk'> => {
   const [riskiestPlan] = plans
-    .filter(({ typed }) => typed !== undefined)
+    .filter(({ confirmationText }) => confirmationText !== undefined)
     .toSorted((a, b) => riskRank(a.risk) - riskRank(b.risk));
   return riskiestPlan === undefined
     ? {}
-    : { typed: riskiestPlan.typed, risk: highestOf(plans.map(({ risk }) => risk)) };
+    : {
+        confirmationText: riskiestPlan.confirmationText,
+        risk: highestOfRisks(plans.map(({ risk }) => risk)),
+      };
 };
 
 /** Returns the votes that an action adds or removes for good, without those that other actions take away meanwhile. */
@@ -79,7 +82,7 @@ const voteGainOf = ({ now, after, away = [] }: QuorumForecast): number => after 
  * `independentPlans` has each step planned without the others. If the verb `interrupts`, the quorum is evaluated at the
  * worst step, and otherwise at the end.
  */
-export const worstOf = (
+export const worstQuorumForecasts = (
   plans: readonly Plan[],
   independentPlans: readonly Plan[],
   interrupts: boolean,
@@ -111,10 +114,10 @@ export const worstOf = (
       votesNow - votesDownElsewhere,
     );
     const votesAfter = Math.min(expected, Math.max(0, sum));
-    const uncertainty = forecasts.find((stepForecast) => stepForecast.doubt !== undefined)?.doubt;
+    const uncertainty = forecasts.find((stepForecast) => stepForecast.uncertainty !== undefined)?.uncertainty;
     return {
       ...forecast,
-      ...(uncertainty !== undefined && { doubt: uncertainty }),
+      ...(uncertainty !== undefined && { uncertainty }),
       now: votesNow,
       after: votesAfter,
       breaks: interrupts ? forecast.breaks : votesAfter < needed,

@@ -7,19 +7,24 @@ import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
-import { isAnswer, readAnswer } from '../../facts/answer.ts';
+import { interpretResponse, isWrongResponse } from '../../facts/health-response.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type Finding, stepSubject, subjectName } from '../../model/finding.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { instancesOfTarget, isLinkUp, membersOf, passesChecks } from '../../model/lookup.ts';
+import { instancesOfTarget, isSshUp, membersOf, passesChecks } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { instancesWith } from '../../model/topology/same-unit.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
-import { awaitsRequests, type FailedShares, failedSharesOf, worseRequests } from '../outcome/requests.ts';
+import {
+  awaitsRequests,
+  type RequestFailuresByService,
+  requestFailuresByService,
+  worsenedRequestsText,
+} from '../outcome/requests.ts';
 
 /** The state of the cluster that the gate compares with. */
 export type Baseline = {
@@ -31,11 +36,11 @@ export type Baseline = {
   /** The ids of the warnings, and the names of the failing subjects, that existed before the rollout. */
   readonly knownProblems: ReadonlySet<string>;
   /** The real requests that failed before the rollout. */
-  readonly failedShares: FailedShares;
+  readonly failedShares: RequestFailuresByService;
   /** The instances that passed their checks. Findings, such as failing requests, are compared separately. */
   readonly healthy: ReadonlySet<InstanceId>;
   /** The replicas that were seen to be current. */
-  readonly current: ReadonlySet<InstanceId>;
+  readonly upToDateReplicas: ReadonlySet<InstanceId>;
   /** The last primaries that the rollout has started. Their replicas may start only once they lead again. */
   readonly primaries: readonly InstanceState[];
 };
@@ -49,7 +54,7 @@ const problemsOf = (cluster: Cluster): readonly string[] => [
   ),
 ];
 
-const isUpToDate = ({ replica }: InstanceState): boolean => replica?.standing === 'current';
+const isUpToDate = ({ replica }: InstanceState): boolean => replica?.status === 'current';
 
 const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
   new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
@@ -75,7 +80,7 @@ export const baselineOf = (
       ...votersOf(cluster, quorum),
       ...repairedMembers.map(({ node }) => node),
     ]);
-    return [[name, { voters, held: quorum.standing === 'held' || previousQuorum?.held === true }] as const];
+    return [[name, { voters, held: quorum.status === 'held' || previousQuorum?.held === true }] as const];
   });
   const healthyIds = [...cluster.instances.values()].filter(passesChecks).map(({ id }) => id);
   const isRepaired = ({ service, node }: InstanceState): boolean =>
@@ -85,7 +90,7 @@ export const baselineOf = (
   // A restarted replica must catch up too, unless the checks never show any replica of its group as current.
   const isProvable = ({ service }: InstanceState): boolean =>
     membersOf(cluster, service).some(
-      (instance) => isUpToDate(instance) || previous?.current.has(instance.id),
+      (instance) => isUpToDate(instance) || previous?.upToDateReplicas.has(instance.id),
     );
   const upToDateIds = [...cluster.instances.values()]
     .filter(
@@ -95,13 +100,13 @@ export const baselineOf = (
     )
     .map(({ id }) => id);
   return {
-    current: new Set([...(previous?.current ?? []), ...upToDateIds]),
+    upToDateReplicas: new Set([...(previous?.upToDateReplicas ?? []), ...upToDateIds]),
     primaries: [...cluster.instances.values()].filter(
       (instance) => isRepaired(instance) && isAwaitedLeader(cluster, instance),
     ),
     quorums: new Map(quorums),
     knownProblems: previous?.knownProblems ?? new Set(problemsOf(cluster)),
-    failedShares: previous?.failedShares ?? failedSharesOf(cluster),
+    failedShares: previous?.failedShares ?? requestFailuresByService(cluster),
     healthy: new Set([...(previous?.healthy ?? []), ...healthyIds]),
   };
 };
@@ -116,7 +121,8 @@ const reportsVotes = ({ target }: CheckFacts): boolean =>
 const hasRespondedSince = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
   last !== undefined &&
   last.atMs >= sinceMs &&
-  (last.ok || (isAnswer(last.failure.kind) && readAnswer(target.spec, last).raft !== undefined));
+  (last.ok ||
+    (isWrongResponse(last.failure.kind) && interpretResponse(target.spec, last).raft !== undefined));
 
 /**
  * Returns the first member whose vote is counted, but not confirmed by a response since `sinceMs`. A vote is still
@@ -142,12 +148,12 @@ const quorumObjection = (
   cluster: Cluster,
   sinceMs: number,
 ): string | undefined => {
-  const { service, votes, expected, standing, faults } = quorum;
+  const { service, votes, expected, status, faults } = quorum;
   const waitText = `waiting for ${required.voters.size} of ${expected} votes`;
   if (!required.voters.isSubsetOf(votersOf(cluster, quorum))) {
     return `${waitText}: ${service} has ${votes}`;
   }
-  if (required.held && standing !== 'held') return `${waitText}: ${service} has no quorum`;
+  if (required.held && status !== 'held') return `${waitText}: ${service} has no quorum`;
   if (required.held && faults.some((fault) => fault.kind === 'no-leader')) {
     return `${waitText}: ${service} has no leader`;
   }
@@ -219,7 +225,7 @@ const replicationObjection = (baseline: Baseline, cluster: Cluster): string | un
   const replica = [...cluster.instances.values()].find(
     (instance) =>
       baseline.healthy.has(instance.id) &&
-      baseline.current.has(instance.id) &&
+      baseline.upToDateReplicas.has(instance.id) &&
       instance.raft !== 'leader' &&
       !isUpToDate(instance),
   );
@@ -227,7 +233,7 @@ const replicationObjection = (baseline: Baseline, cluster: Cluster): string | un
 };
 
 const requestsObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
-  const failures = worseRequests(cluster, baseline.failedShares);
+  const failures = worsenedRequestsText(cluster, baseline.failedShares);
   return failures === undefined ? undefined : `waiting for requests to succeed: ${failures}`;
 };
 
@@ -241,7 +247,7 @@ const newProblemObjection = ({ knownProblems }: Baseline, cluster: Cluster): str
 };
 
 const sshObjection = (cluster: Cluster, nextNodes: readonly NodeName[]): string | undefined => {
-  const unreachableNodes = nextNodes.filter((node) => !isLinkUp(cluster, node));
+  const unreachableNodes = nextNodes.filter((node) => !isSshUp(cluster, node));
   return unreachableNodes.length > 0 ? `waiting for ssh to ${sentenceList(unreachableNodes)}` : undefined;
 };
 
@@ -260,7 +266,7 @@ export const whyGateIsClosed = (
   touchedNodes: ReadonlySet<NodeName>,
   nextNodes: readonly NodeName[],
 ): string | undefined => {
-  if (cluster.oldMs !== undefined) return 'waiting for new answers';
+  if (cluster.oldestOutdatedAgeMs !== undefined) return 'waiting for new answers';
   return (
     votesObjection(baseline, cluster, sinceMs, nextNodes) ??
     healthObjection(baseline, cluster, touchedNodes) ??
@@ -283,7 +289,7 @@ export const unrepairedObjection = (
   due: readonly Plan[],
 ): string | undefined => {
   const interruptedInstances = due.flatMap(({ target, changes }) =>
-    instancesWith(cluster, target.node, interruptedUnits(changes)),
+    instancesWithUnits(cluster, target.node, interruptedUnits(changes)),
   );
   const isNeeded = ({ service }: InstanceState): boolean =>
     interruptedInstances.some((instance) => instance.service === service) &&
@@ -293,6 +299,7 @@ export const unrepairedObjection = (
   const faultyInstance = finished
     .flatMap((target) => instancesOfTarget(cluster, target))
     .find((instance) => instance.degradedBy === 'fault' && isNeeded(instance));
-  if (faultyInstance === undefined || due.every(({ typed }) => typed !== undefined)) return undefined;
+  if (faultyInstance === undefined || due.every(({ confirmationText }) => confirmationText !== undefined))
+    return undefined;
   return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${reasonText(faultyInstance.reason)}`;
 };

@@ -4,7 +4,7 @@
  * different nodes. Pure.
  */
 
-import { isAsync, peerPortOf } from '../../diagnose/health/quorum.ts';
+import { peerPortOf, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { loneLeader } from '../../diagnose/steps/alternatives.ts';
 import { isAwaitedLeader } from '../../diagnose/steps/promotion.ts';
@@ -13,10 +13,10 @@ import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, instancesOfTarget, unitOn } from '../../model/lookup.ts';
 import { interruptedUnits } from '../../model/planned-change.ts';
 import type { StepRole } from '../../model/rollout.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { hostRoleOf } from '../plan/shutdown.ts';
 
 const RANK: Readonly<Record<StepRole, number>> = {
@@ -30,11 +30,11 @@ const RANK: Readonly<Record<StepRole, number>> = {
   'own-host': 5,
 };
 
-type Step = Pick<Plan, 'target' | 'own'>;
+type Step = Pick<Plan, 'target' | 'customCommand'>;
 
 /** Returns the present role of the step's target. */
-export const roleOf = (cluster: Cluster, { target, own }: Step): StepRole => {
-  const hostRole = own?.reboots && hostRoleOf(cluster, target.node);
+export const roleOf = (cluster: Cluster, { target, customCommand }: Step): StepRole => {
+  const hostRole = customCommand?.reboots && hostRoleOf(cluster, target.node);
   if (hostRole) return hostRole;
   if (target.kind === 'step') return 'plain';
   if (target.kind === 'node') {
@@ -64,7 +64,7 @@ const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because
  * its replicas may have older data. Within a role, faulty instances come before the healthy ones, which serve meanwhile.
  */
-export const inOrder = <T>(
+export const inRolloutOrder = <T>(
   cluster: Cluster,
   items: readonly T[],
   stepOf: (item: T) => Step,
@@ -105,7 +105,7 @@ const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly S
   [...units, ...starts].flatMap((unit) => {
     const service = serviceAt(cluster, target.node, unit);
     // A replica that starts together with its primary may win the race, with an older copy.
-    if (service === undefined || isAsync(service)) return [];
+    if (service === undefined || replicatesAsynchronously(service)) return [];
     return (service.quorum ?? peerPortOf(service)) !== undefined ? service.name : [];
   });
 

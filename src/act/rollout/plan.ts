@@ -5,19 +5,19 @@
 
 import type { Action, ActionTarget, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { hasEnded, rolloutOfOne } from '../../model/actions/rollouts.ts';
 import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, isStandby } from '../../model/lookup.ts';
 import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
-import { plural } from '../../model/text/durations.ts';
-import { staysDown } from '../../model/unit.ts';
-import { afterStarts } from '../plan/hazards.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { staysDown } from '../../model/unit-state.ts';
+import { projectAfterStarts } from '../plan/hazards.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { rolloutName } from '../plan/rollout-text.ts';
-import { highestRisk, withRestoredVotes, withSharedRisk, worstOf } from './forecast.ts';
-import { inOrder, orderSummary, roleOf } from './order.ts';
+import { highestRisk, withRestoredVotes, withSharedRisk, worstQuorumForecasts } from './forecast.ts';
+import { inRolloutOrder, orderSummary, roleOf } from './order.ts';
 
 /** The state of the cluster and the settings that every plan is based on. */
 export type Planning = Omit<PlanInput, 'verb' | 'target'> & {
@@ -60,17 +60,17 @@ const asRunning = (plan: Plan): Action => ({
   plan,
   phase: 'running',
   startedAtMs: 0,
-  words: '',
+  message: '',
 });
 
 /** Returns the plan on the same node that restarts all units of `plan` as dependants, to avoid a second restart. */
 const planIncluding = (plan: Plan, plans: readonly Plan[]): Plan | undefined =>
   plans.find(
-    ({ target, takesAlong, refusals }) =>
+    ({ target, propagatesTo, refusals }) =>
       target.node === plan.target.node &&
       refusals.length === 0 &&
       plan.units.length > 0 &&
-      plan.units.every((unit) => takesAlong.includes(unit)),
+      plan.units.every((unit) => propagatesTo.includes(unit)),
   );
 
 const uniqueTargets = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
@@ -121,7 +121,7 @@ const planStep = (
   const stoppedBefore = verbs[verb].leavesDown ? parallelPlans.filter((plan) => !isElsewhere(plan)) : [];
   return planAction({
     ...input,
-    cluster: doneBefore.reduce(afterStarts, cluster),
+    cluster: doneBefore.reduce(projectAfterStarts, cluster),
     doneBefore,
     target,
     running: [...running, ...concurrentActions],
@@ -187,7 +187,13 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   const { interrupts = false } = verbs[verb];
   const batch = Math.max(1, Math.floor(input.batch));
   const targets = uniqueTargets(input.targets);
-  const request: RolloutRequest = { verb, targets, name, batch, ...(input.own && { own: input.own }) };
+  const request: RolloutRequest = {
+    verb,
+    targets,
+    name,
+    batch,
+    ...(input.customCommand && { customCommand: input.customCommand }),
+  };
   if (targets.length === 0 || targets.length > TARGETS_MAX) {
     const refusal =
       targets.length === 0 ? 'no targets' : `${targets.length} targets are too many: ${TARGETS_MAX} at most`;
@@ -196,9 +202,9 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
 
   const unorderedPlans = targets.map((target) => planStep(input, target, []));
   // An ad hoc command runs everywhere at once, so its nodes keep the order of the inventory.
-  const independentPlans = isAdHoc(input.own)
+  const independentPlans = isAdHoc(input.customCommand)
     ? unorderedPlans
-    : inOrder(cluster, unorderedPlans, (plan) => plan);
+    : inRolloutOrder(cluster, unorderedPlans, (plan) => plan);
   const leftOut = skippedTargets(input, independentPlans, gated);
   const includedPlans = independentPlans.filter(
     (plan) => !leftOut.some(({ target }) => target === plan.target),
@@ -210,11 +216,12 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     ...request,
     ...totals,
     // The name of one node must not confirm a command that runs on many at once.
-    ...(isAdHoc(input.own) && plans.length > 1 && { typed: plural(plans.length, 'node') }),
+    ...(isAdHoc(input.customCommand) &&
+      plans.length > 1 && { confirmationText: plural(plans.length, 'node') }),
     gated,
     leftOut,
     why: interrupts ? orderSummary(totals.steps.map(({ role }) => role)) : '',
-    quorum: worstOf(plans, includedPlans, interrupts),
+    quorum: worstQuorumForecasts(plans, includedPlans, interrupts),
     // Without gates, the last step was planned with all the others down, so its forecast covers them.
     users: gated ? totals.users : (plans.at(-1)?.users ?? []),
     refusals: [
@@ -230,20 +237,24 @@ export const planRollout = (input: RolloutInput): RolloutPlan => {
   const [target, ...otherTargets] = uniqueTargets(input.targets);
   if (target !== undefined && otherTargets.length === 0)
     return rolloutOfOne(planAction({ ...input, target }));
-  const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.own);
+  const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.customCommand);
   const mayStart = isGatedVerb || verbs[input.verb].needsHealth;
-  if (!mayStart || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
+  if (
+    !mayStart ||
+    input.customCommand ||
+    !input.targets.every((target) => isTargetDown(input.cluster, target))
+  ) {
     return planSteps(input, isGatedVerb);
   }
   // Targets that are all down have nothing to lose, and may have to start together: etcd is ready only once it has its
   // quorum. They take turns only if that avoids a risk, such as a replica that starts before its primary.
   const parallelPlan = planSteps(input, false);
   if (
-    parallelPlan.typed === undefined ||
+    parallelPlan.confirmationText === undefined ||
     !input.targets.every((target) => restoresQuorumAlone(input.cluster, target))
   ) {
     return parallelPlan;
   }
   const sequentialPlan = planSteps(input, true);
-  return sequentialPlan.typed === undefined ? sequentialPlan : parallelPlan;
+  return sequentialPlan.confirmationText === undefined ? sequentialPlan : parallelPlan;
 };

@@ -6,7 +6,7 @@
 import { targetName } from '../../model/actions/action-name.ts';
 import { rolloutOfAction, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
-import { recordHeader } from '../audit/model.ts';
+import { recordHeader } from '../audit/records.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import { dueFixStep } from './fix.ts';
@@ -34,13 +34,13 @@ export const createRollouts = (options: RolloutsOptions) => {
     const auditFields = () => ({
       ...recordHeader(id, options.clusterName, clock.now(), request.reason),
       verb: plan.verb,
-      ...(plan.own && { own: plan.own.name }),
+      ...(plan.customCommand && { customCommand: plan.customCommand.name }),
       target: plan.name,
       targets: plan.steps.map((step) => targetName(step.plan.target)),
       batch: plan.batch,
     });
     const refuse = (reason: string): Rollout =>
-      scheduler.close({ state: 'stopped', words: `nothing ran: ${reason}` });
+      scheduler.close({ state: 'stopped', message: `nothing ran: ${reason}` });
 
     const firstPlan = (plan.verb === 'fix' && dueFixStep(options.cluster(), steps, [])) || steps[0]?.plan;
     const [objection] = [
@@ -56,14 +56,14 @@ export const createRollouts = (options: RolloutsOptions) => {
       phase: 'rollout-end',
       ...auditFields(),
       outcome: endedRollout.state === 'done' ? 'done' : 'stopped',
-      words: endedRollout.words,
+      message: endedRollout.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
       ...(interruptedIds.has(id) && { left: true }),
     });
     if (endWrite.ok) return endedRollout;
     return scheduler.close({
       state: endedRollout.state,
-      words: `${endedRollout.words} (not in the audit: ${endWrite.problem})`,
+      message: `${endedRollout.message} (not in the audit: ${endWrite.problem})`,
     });
   };
 
@@ -75,7 +75,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       rolloutCount += 1;
       const id = `rollout-${new Date(clock.now()).toISOString()}-${process.pid}-${rolloutCount}`;
       const steps = plan.steps.map((step) => ({ ...step, state: 'waiting' as const }));
-      const initial: Rollout = { id, plan, steps, state: 'running', startedAtMs: clock.now(), words: '' };
+      const initial: Rollout = { id, plan, steps, state: 'running', startedAtMs: clock.now(), message: '' };
       const scheduler = createScheduler(options, initial, request);
       schedulers.set(id, scheduler);
       const completion = runAudited(scheduler, request).finally(() => {
@@ -98,7 +98,7 @@ export const createRollouts = (options: RolloutsOptions) => {
     /** Aborts those rollouts, and records them as interrupted. Resolves when their running steps have ended. */
     close: async () => {
       for (const [id, scheduler] of schedulers) {
-        if (scheduler.current().asked !== 'abort') interruptedIds.add(id);
+        if (scheduler.current().pendingRequest !== 'abort') interruptedIds.add(id);
         scheduler.steer('abort');
       }
       await Promise.all(pendingRuns);

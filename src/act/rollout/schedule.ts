@@ -6,8 +6,8 @@
 
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
-import { endedWell } from '../../model/actions/verbs.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
@@ -19,8 +19,8 @@ import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, hasOutageEnded, isRecovering } from './fix.ts';
 import { type Baseline, baselineOf, unrepairedObjection, whyGateIsClosed } from './health-gate.ts';
-import { inOrder, isHarmless, roleOf } from './order.ts';
-import { doneSummary, notFixedText, passedOverText, stoppedSummary } from './summary.ts';
+import { inRolloutOrder, isHarmless, roleOf } from './order.ts';
+import { doneSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */
 const SETTLE_MS = 15_000;
@@ -31,7 +31,7 @@ export type SchedulerOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'po
   readonly onRollout: (rollout: Rollout) => void;
 };
 
-type Ending = Pick<Rollout, 'state' | 'words'>;
+type Ending = Pick<Rollout, 'state' | 'message'>;
 
 /** A step to start, or the rollout's end. Undefined keeps waiting with extra polls, and `IDLE` without them. */
 type Decision = Plan | Ending | typeof IDLE | undefined;
@@ -54,7 +54,7 @@ const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly Roll
     return plan.steps.flatMap((plannedStep) => waiting.filter((step) => isStepOf(step, plannedStep.plan)));
   if (steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0) return waiting;
   const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
-  return plan.gated ? inOrder(cluster, withRoles, (step) => step.plan) : withRoles;
+  return plan.gated ? inRolloutOrder(cluster, withRoles, (step) => step.plan) : withRoles;
 };
 
 /** Returns the steps that may begin now. systemd has one job queue, so a node gets one action at a time. */
@@ -77,7 +77,7 @@ const dueSteps = (cluster: Cluster, rollout: Rollout): readonly Plan[] => {
 
 /** After the last step of an ordinary rollout there is nothing to pause. */
 const mustPause = (rollout: Rollout): boolean =>
-  rollout.asked === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
+  rollout.pendingRequest === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
 
 export type Scheduler = ReturnType<typeof createScheduler>;
 
@@ -86,7 +86,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   const { clock } = options;
   const { plan } = initial;
   const isFix = plan.verb === 'fix';
-  const failedNodeText = isAdHoc(plan.own) ? 'ended with errors' : 'stopped after a failure';
+  const failedNodeText = isAdHoc(plan.customCommand) ? 'ended with errors' : 'stopped after a failure';
   const rolloutStartMs = clock.monotonic();
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
@@ -110,16 +110,16 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       steps: rollout.steps.map((step) => (isStepOf(step, stepPlan) ? { ...step, ...fields } : step)),
     });
   const report = (state: Rollout['state'], message: string): void => {
-    if (rollout.state !== state || rollout.words !== message) updateRollout({ state, words: message });
+    if (rollout.state !== state || rollout.message !== message) updateRollout({ state, message });
   };
   const stoppedEnding = (reason: string): Ending => ({
     state: 'stopped',
-    words: stoppedSummary(reason, rollout, options.cluster()),
+    message: stoppedSummary(reason, rollout, options.cluster()),
   });
 
   const doneEnding = (): Ending => ({
     state: 'done',
-    words: doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs),
+    message: doneSummary(rollout, options.cluster(), clock.monotonic() - rolloutStartMs),
   });
 
   /** Marks the step as running, and moves it ahead of the waiting ones. Returns its number, counted from 1. */
@@ -132,7 +132,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       .map((other): RolloutStep => ({ ...other, state: 'running' }));
     updateRollout({
       state: 'running',
-      words: isFix ? passedOverText(rollout, waiting.slice(0, index), cluster) : '',
+      message: isFix ? skippedStepsText(rollout, waiting.slice(0, index), cluster) : '',
       steps: [...startedSteps, ...starting, ...waiting.toSpliced(index, 1)],
     });
     return startedSteps.length + 1;
@@ -152,7 +152,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const awaitsJobEnd = step.isJob && plan.gated && !isFix ? jobWatch.signal : undefined;
     const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd });
     lastEndMs = clock.now();
-    if (endedWell(action.outcome)) {
+    if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
       baseline = baselineOf(options.cluster(), baseline, succeededTargets);
     } else if (!plan.gated && !isFix && action.outcome !== 'cancelled') {
@@ -229,9 +229,9 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   /** Decides what happens next. Only polls from the wall time `sinceMs` on can open the gate. */
   const decide = (sinceMs: number, wait: WaitTimes): Decision => {
     const cluster = options.cluster();
-    const nowMs = clock.served();
+    const nowMs = clock.activeMs();
     const isPaused = mustPause(rollout);
-    const mustStop = rollout.asked === 'abort' || hasFatalFailure;
+    const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
     const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout);
     if (rollout.steps.some(isRunning)) return duePlans[0] ?? IDLE;
     if (mustStop) return earlyEnding();
@@ -247,7 +247,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
 
   /** Waits until a step may begin or the rollout is over. Resolves with `cancelled` after an interruption. */
   const awaitDecision = (): Promise<Plan | Ending | 'cancelled'> => {
-    const startedAtMs = clock.served();
+    const startedAtMs = clock.activeMs();
     const wait: WaitTimes = { startedAtMs, lastRecoveryAtMs: startedAtMs };
     const source = { ...options, pollNow, signal: interruption.signal };
     return awaitFacts<Plan | Ending>(source, lastEndMs ?? clock.now(), (sinceMs) => decide(sinceMs, wait));
@@ -258,7 +258,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const steps = rollout.steps.map(
       (step): RolloutStep => (isWaiting(step) ? { ...step, state: 'skipped' } : step),
     );
-    updateRollout({ ...ending, steps, asked: undefined, endedAtMs: clock.now() });
+    updateRollout({ ...ending, steps, pendingRequest: undefined, endedAtMs: clock.now() });
     return rollout;
   };
 
@@ -267,10 +267,11 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     close,
     /** Passes on a request of the operator. A pause or an abort lets the running steps finish. */
     steer: (command: 'pause' | 'resume' | 'abort'): void => {
-      if (rollout.endedAtMs !== undefined || rollout.asked === 'abort') return;
+      if (rollout.endedAtMs !== undefined || rollout.pendingRequest === 'abort') return;
       interruption.abort();
-      if (command !== 'resume') updateRollout({ asked: command });
-      else if (rollout.asked === 'pause') updateRollout({ asked: undefined, state: 'running', words: '' });
+      if (command !== 'resume') updateRollout({ pendingRequest: command });
+      else if (rollout.pendingRequest === 'pause')
+        updateRollout({ pendingRequest: undefined, state: 'running', message: '' });
       if (command === 'abort') jobWatch.abort();
     },
     /** Runs the rollout, and resolves with its final state. Never rejects. */

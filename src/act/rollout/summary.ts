@@ -2,14 +2,15 @@
 
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
-import { endedWell } from '../../model/actions/verbs.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
+import { isGoodOutcome } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Rollout, RolloutStep } from '../../model/rollout.ts';
-import { formatTook, plural, shortList } from '../../model/text/durations.ts';
-import { worseRequests } from '../outcome/requests.ts';
+import { formatTook } from '../../model/text/durations.ts';
+import { plural, shortList } from '../../model/text/phrases.ts';
+import { worsenedRequestsText } from '../outcome/requests.ts';
 import { stepLabel } from '../plan/rollout-text.ts';
-import { whyNotNow } from './fix.ts';
+import { fixStepObstacle } from './fix.ts';
 
 const MAX_LISTED_NAMES = 4;
 
@@ -22,13 +23,13 @@ const labelledList = (label: string, names: readonly string[]): readonly string[
 /** Names a step, with the reason why a fix does not run it now, or else with its role if it is a leader. */
 const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): string => {
   const skipReason =
-    plan.verb === 'fix' && step.state === 'waiting' ? whyNotNow(cluster, step.plan) : undefined;
-  const note = skipReason ?? (step.role === 'leader' && !isAdHoc(plan.own) ? 'leader' : undefined);
+    plan.verb === 'fix' && step.state === 'waiting' ? fixStepObstacle(cluster, step.plan) : undefined;
+  const note = skipReason ?? (step.role === 'leader' && !isAdHoc(plan.customCommand) ? 'leader' : undefined);
   return `${stepLabel(plan, step.plan.target)}${note === undefined ? '' : ` (${note})`}`;
 };
 
 const doneSteps = ({ steps }: Rollout): readonly RolloutStep[] =>
-  steps.filter(({ action }) => endedWell(action?.outcome));
+  steps.filter(({ action }) => isGoodOutcome(action?.outcome));
 
 /** Lists the steps that failed or could not be verified, those that did not begin, and those that a fix left out. */
 const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
@@ -36,7 +37,7 @@ const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
   const failures = steps.flatMap(({ action }) =>
     action === undefined || action.outcome === 'succeeded'
       ? []
-      : `${stepLabel(plan, action.plan.target)}: ${action.wordsToKeep ?? action.words}`,
+      : `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`,
   );
   const waitingNames = steps
     .filter(({ state }) => state === 'waiting')
@@ -71,17 +72,17 @@ export const doneSummary = (rollout: Rollout, cluster: Cluster, tookMs: number):
 /** Returns "not fixed: chainfire on node02, failed, exit 3". */
 export const notFixedText = (cluster: Cluster): string => {
   const [cause] = cluster.causes;
-  const failures = worseRequests(cluster) ?? 'something is still down';
+  const failures = worsenedRequestsText(cluster) ?? 'something is still down';
   return `not fixed: ${cause === undefined ? failures : `${cause.where}, ${causeText(cause)}`}`;
 };
 
 /** Names those of the `earlier` steps of a fix that cannot run now, each with its reason; empty if there are none. */
-export const passedOverText = (
+export const skippedStepsText = (
   rollout: Rollout,
   earlier: readonly RolloutStep[],
   cluster: Cluster,
 ): string => {
-  const blockedSteps = earlier.filter((step) => whyNotNow(cluster, step.plan) !== undefined);
+  const blockedSteps = earlier.filter((step) => fixStepObstacle(cluster, step.plan) !== undefined);
   const names = blockedSteps.map((step) => stepName(rollout, step, cluster));
   return labelledList('skipped', names).join();
 };

@@ -5,9 +5,9 @@
  */
 
 import type { Plan } from '../../model/action.ts';
-import { isAdHoc } from '../../model/actions/own-command.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { AuditRecord } from '../audit/model.ts';
+import type { AuditRecord } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import type { Lease } from './leases.ts';
@@ -34,12 +34,12 @@ export type Claim =
   | { readonly ok: false; readonly objections: readonly string[] };
 
 /** Announces the action. Never rejects. */
-export const claimTurn = async (
+export const claimAction = async (
   options: RunnerOptions,
   plan: Plan,
   request: ClaimRequest,
 ): Promise<Claim> => {
-  const { audit, others } = options;
+  const { audit, otherConsoles } = options;
   const { intent } = request;
   let objections: readonly string[] = [];
   const mayRun = (): boolean => {
@@ -50,21 +50,21 @@ export const claimTurn = async (
   let lease: Lease | undefined;
   let auditResult: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
-  if (others !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.own)) {
-    lease = await others.take(
+  if (otherConsoles !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.customCommand)) {
+    lease = await otherConsoles.take(
       intent.id,
       plan,
       () => request.objections({ hasTypedName: false }).length === 0,
     );
     if (lease === undefined && mayRun()) {
       // Only other consoles' notes object, and the typed name overrules them. The wait lets a genuine action show up.
-      await new Promise<void>((resolve) => options.clock.afterServed(NOTE_WAIT_MS, resolve));
+      await new Promise<void>((resolve) => options.clock.afterActiveMs(NOTE_WAIT_MS, resolve));
       objections = await request.checkAgain();
-      if (objections.length === 0) lease = await others.take(intent.id, plan, mayRun);
+      if (objections.length === 0) lease = await otherConsoles.take(intent.id, plan, mayRun);
     }
     if (lease === undefined) return { ok: false, objections };
     auditResult = await audit.writeOnce(intent, async () => {
-      await others.readAudit();
+      await otherConsoles.readAudit();
       return mayRun();
     });
   }

@@ -2,18 +2,18 @@
 
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
-import { isSudoRefusal, NEEDS_TTY, ruleFor, ttyRule } from '../../model/actions/sudo.ts';
-import { plural } from '../../model/text/durations.ts';
+import { isSudoRefusal, NEEDS_TTY, requirettyAdvice, sudoRuleAdvice } from '../../model/actions/sudo.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { touchedUnits } from '../plan/turn.ts';
+import { touchedUnits } from '../plan/conflicts.ts';
 
 const INHIBITOR_REMEDY = 'wait for the work that `systemd-inhibit --list` shows there, or end it';
 const RIGHTS_REMEDY = 'set ssh.sudo: true, or allow it with polkit';
 
 /** systemd 257 denies a reboot even to root while an inhibitor blocks it, and does not say why. */
-const denialRemedy = ({ own, commands }: Plan): string => {
-  if (!own?.reboots) return RIGHTS_REMEDY;
+const denialRemedy = ({ customCommand, commands }: Plan): string => {
+  if (!customCommand?.reboots) return RIGHTS_REMEDY;
   const inhibitorHint = `an inhibitor may block the shutdown: ${INHIBITOR_REMEDY}`;
   return commands[0]?.[0] === 'sudo' ? inhibitorHint : `${RIGHTS_REMEDY}; if it is allowed, ${inhibitorHint}`;
 };
@@ -22,7 +22,7 @@ const denialRemedy = ({ own, commands }: Plan): string => {
 const REMEDIES: readonly (readonly [errorPattern: RegExp, remedy: (unit: UnitName, plan: Plan) => string])[] =
   [
     [/sudo.{0,200}not found/u, () => 'install sudo there, or set ssh.sudo: false'],
-    [NEEDS_TTY, () => ttyRule()],
+    [NEEDS_TTY, () => requirettyAdvice()],
     [/Access denied|Interactive authentication required/u, (_, plan) => denialRemedy(plan)],
     [/Operation inhibited by|block inhibitor/u, () => INHIBITOR_REMEDY],
     [/Unit .{1,300} not (?:found|loaded)/u, () => 'check the unit name in the topology'],
@@ -67,12 +67,12 @@ export const failureSummary = (
   const line = recognisedLine ?? lines[0] ?? 'no error message';
   // A unit that fails to restart has already stopped the units that require it, and systemd does not start them again.
   const dependantsNote =
-    plan.verb !== 'stop' && plan.takesAlong.length > 0 && /^Job for .* failed/u.test(line)
-      ? `; ${plural(plan.takesAlong.length, 'unit')} that require it may stay stopped`
+    plan.verb !== 'stop' && plan.propagatesTo.length > 0 && /^Job for .* failed/u.test(line)
+      ? `; ${plural(plan.propagatesTo.length, 'unit')} that require it may stay stopped`
       : '';
   const systemctlArguments = command.slice(command.indexOf('systemctl') + 1);
   const remedy =
     recognisedLine &&
-    (remedyFor?.(mentionedUnit(plan, line), plan) ?? ruleFor(systemctlArguments, systemctlPath));
+    (remedyFor?.(mentionedUnit(plan, line), plan) ?? sudoRuleAdvice(systemctlArguments, systemctlPath));
   return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${dependantsNote}`;
 };

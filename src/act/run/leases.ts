@@ -8,25 +8,25 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Action, Plan } from '../../model/action.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { Topology } from '../../model/topology.ts';
-import type { Link } from '../../observe/ssh/types.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
-import type { Writer } from '../audit/model.ts';
+import type { Writer } from '../audit/records.ts';
 import {
   isInForce,
   LEASE_MS,
+  type LeaseNote,
   listCommand,
-  type Note,
   type NoteContent,
   notePrefix,
   readNotes,
   removeCommand,
   writeCommand,
-} from './lease.ts';
+} from './lease-notes.ts';
 
 export type LeaseOptions = {
   readonly topology: Topology;
   readonly inventory: Inventory;
-  readonly link: (node: NodeName) => Link | undefined;
+  readonly connection: (node: NodeName) => SshConnection | undefined;
   readonly clock: Clock;
   readonly self: Writer;
   readonly user: string;
@@ -58,22 +58,22 @@ export const createLeases = (options: LeaseOptions) => {
   const noteNodes = noteNodesOf(topology, inventory);
   const localPrefix = notePrefix(self);
   /** The newest response of each node. */
-  const notesByNode = new Map<NodeName, { readonly atMs: number; readonly notes: readonly Note[] }>();
+  const notesByNode = new Map<NodeName, { readonly atMs: number; readonly notes: readonly LeaseNote[] }>();
   /** File names of this console's notes, except those left to expire: their actions are no longer watched. */
   const localNotes = new Set<string>();
   let noteCount = 0;
 
-  const connections = (): readonly Link[] =>
+  const connections = (): readonly SshConnection[] =>
     noteNodes
-      .flatMap((node) => options.link(node) ?? [])
+      .flatMap((node) => options.connection(node) ?? [])
       .filter((connection) => connection.state().state === 'up')
       .slice(0, MAX_NODES);
 
-  const run = (connection: Link, command: readonly string[]) =>
+  const run = (connection: SshConnection, command: readonly string[]) =>
     connection.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
 
   /** Reads the notes of a node, after running `noteCommand` if given. Resolves with true if the node has answered. */
-  const fetchNotes = async (connection: Link, write?: readonly string[]): Promise<boolean> => {
+  const fetchNotes = async (connection: SshConnection, write?: readonly string[]): Promise<boolean> => {
     const result = await run(connection, listCommand(write));
     if (!result.ok || result.exitCode !== 0) return false;
     notesByNode.set(connection.node, {
@@ -112,9 +112,9 @@ export const createLeases = (options: LeaseOptions) => {
     localNotes.add(content.name);
     const startedAtMs = clock.monotonic();
     const noteCommand = (): readonly string[] => writeCommand(content, clock.monotonic() - startedAtMs);
-    const lastWrites = new Map<Link, Promise<boolean>>();
-    const holders = new Set<Link>();
-    const writeNote = async (connection: Link): Promise<void> => {
+    const lastWrites = new Map<SshConnection, Promise<boolean>>();
+    const holders = new Set<SshConnection>();
+    const writeNote = async (connection: SshConnection): Promise<void> => {
       const pendingWrite = fetchNotes(connection, noteCommand());
       lastWrites.set(connection, pendingWrite);
       if (await pendingWrite) holders.add(connection);

@@ -7,24 +7,24 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
-import type { CommandOutput } from '../../model/actions/own-command.ts';
-import { endedWell, isHandedOver } from '../../model/actions/verbs.ts';
+import type { CommandOutput } from '../../model/actions/custom-command.ts';
+import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { pick } from '../../model/pick.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { pick } from '../../model/collections.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import { type AuditRecord, recordHeader } from '../audit/model.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
+import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import { beginComparison, type Comparison } from '../outcome/regression.ts';
-import { track } from '../outcome/track.ts';
-import { factsIn } from '../outcome/unit-status.ts';
-import { changedSince } from '../plan/changed.ts';
+import { trackAction } from '../outcome/track.ts';
+import { readableUnitIn } from '../outcome/unit-status.ts';
+import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
+import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
-import { isIdleAction, touchedUnits } from '../plan/turn.ts';
-import { claimTurn } from './claim.ts';
-import { checkWithNewAnswers } from './new-answers.ts';
+import { claimAction } from './claim.ts';
+import { checkWithFreshResults } from './fresh-results.ts';
 import { policyObjections } from './policy.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
@@ -71,7 +71,7 @@ const withAuditProblem = (end: ActionEnd, auditResult: AuditResult): ActionEnd =
 const invocationsOf = ({ facts }: Cluster, plan: Plan): Readonly<Record<UnitName, string>> =>
   Object.fromEntries(
     [plan.unit, ...touchedUnits(plan)].flatMap((name) => {
-      const unit = factsIn(facts.units.get(plan.target.node), name);
+      const unit = readableUnitIn(facts.units.get(plan.target.node), name);
       return unit === undefined ? [] : [[name, unit.invocation ?? '']];
     }),
   );
@@ -106,7 +106,7 @@ export const createRunner = (options: RunnerOptions) => {
   const update = (execution: Execution, change: Partial<Action>): void => {
     const previous = execution.action;
     execution.action = { ...previous, ...change };
-    const visibleFields = (action: Action) => pick(action, 'phase', 'words', 'runs');
+    const visibleFields = (action: Action) => pick(action, 'phase', 'message', 'runs');
     if (isDeepStrictEqual(visibleFields(previous), visibleFields(execution.action))) return;
     options.onAction(execution.action);
     wakeWaiting();
@@ -117,13 +117,13 @@ export const createRunner = (options: RunnerOptions) => {
     const policyRefusals = policyObjections(options, request.reason);
     if (policyRefusals.length > 0) return { objections: policyRefusals, waitsFor: [] };
     const current = planAction({
-      ...pick(plan, 'verb', 'target', 'own'),
+      ...pick(plan, 'verb', 'target', 'customCommand'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...earlierThan(id), ...(options.others?.open(!request.hasTypedName) ?? [])],
+      running: [...earlierThan(id), ...(options.otherConsoles?.open(!request.hasTypedName) ?? [])],
     });
-    const objections = [...current.refusals, ...changedSince(plan, current, clock.now())];
-    return { objections, waitsFor: current.behind ?? [] };
+    const objections = [...current.refusals, ...objectionsSinceConfirmation(plan, current, clock.now())];
+    return { objections, waitsFor: current.precedingActions ?? [] };
   };
 
   /** Like `replan`, but stale responses refuse nothing, because the cluster is polled again before the command. */
@@ -140,7 +140,7 @@ export const createRunner = (options: RunnerOptions) => {
     let check = replanEarly(plan, request);
     if (check.objections.length > 0) {
       // The objection may stem from another console's action, which can have ended or be announced by now.
-      if (policyObjections(options, request.reason).length === 0) await options.others?.refresh();
+      if (policyObjections(options, request.reason).length === 0) await options.otherConsoles?.refresh();
       check = replanEarly(plan, request);
     }
     if (check.objections.length === 0) activeExecutions.set(id, execution);
@@ -152,7 +152,7 @@ export const createRunner = (options: RunnerOptions) => {
       const names = sentenceList(waitsFor.map(actionName));
       update(execution, {
         phase: 'waiting',
-        words: `waits until ${names} ${waitsFor.length > 1 ? 'end' : 'ends'}`,
+        message: `waits until ${names} ${waitsFor.length > 1 ? 'end' : 'ends'}`,
       });
       const isBlocked = (): boolean =>
         waitsFor.some((other) => activeExecutions.has(other.id)) || isNodeBusy();
@@ -165,14 +165,14 @@ export const createRunner = (options: RunnerOptions) => {
     }
     // The phase changes before anything is awaited, so that the next waiting action finds the node busy.
     if (check.objections.length === 0 && !abort.signal.aborted)
-      update(execution, { phase: 'audit', words: CHECKING, startedAtMs: clock.now() });
+      update(execution, { phase: 'audit', message: CHECKING, startedAtMs: clock.now() });
     return check.objections;
   };
 
   const auditFields = ({ action: { id, plan }, request: { reason, part } }: Execution) => ({
     ...recordHeader(id, inventory.cluster, clock.now(), reason),
     verb: plan.verb,
-    ...(plan.own && { own: plan.own.name }),
+    ...(plan.customCommand && { customCommand: plan.customCommand.name }),
     target: targetName(plan.target),
     node: plan.target.node,
     ...pick(plan, 'unit', 'units', 'commands', 'commandLines', 'quorum'),
@@ -182,7 +182,7 @@ export const createRunner = (options: RunnerOptions) => {
   const intentRecord = (execution: Execution): AuditRecord => ({
     phase: 'intent',
     ...auditFields(execution),
-    ...pick(execution.action.plan, 'takesAlong', 'starts', 'expectedMs'),
+    ...pick(execution.action.plan, 'propagatesTo', 'starts', 'expectedMs'),
     before: invocationsOf(options.cluster(), execution.action.plan),
   });
 
@@ -192,7 +192,7 @@ export const createRunner = (options: RunnerOptions) => {
       phase: 'outcome',
       ...auditFields(execution),
       outcome: end.outcome,
-      words: end.message,
+      message: end.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
       exitCode: end.exitCode,
       left: end.isAbandoned,
@@ -203,7 +203,7 @@ export const createRunner = (options: RunnerOptions) => {
   /** `input` is the sudo password, if one is needed. */
   const sendAndVerify = async (
     execution: Execution,
-    connection: Link,
+    connection: SshConnection,
     input: string | undefined,
     compare: Comparison | undefined,
   ): Promise<ActionEnd> => {
@@ -219,34 +219,39 @@ export const createRunner = (options: RunnerOptions) => {
         execution.hasSent = true;
         sentAt = { wallMs: clock.now(), monotonicMs: clock.monotonic() };
         if (isLast)
-          update(execution, { phase: 'running', words: `${command.join(' ')} runs on ${connection.node}` });
-        else update(execution, { words: 'clearing the start limit' });
+          update(execution, { phase: 'running', message: `${command.join(' ')} runs on ${connection.node}` });
+        else update(execution, { message: 'clearing the start limit' });
       },
     });
     if ('outcome' in result) return result;
-    const { lost, lastLine } = result;
+    const { lost: lostResult, lastLine } = result;
     const { awaitsJobEnd } = execution.request;
     // The job of a timer runs in parallel with other work, just as when its timer starts it.
-    const hasReturned = lost === undefined && (plan.isJob || !isHandedOver(plan.verb)) && !plan.own?.reboots;
+    const hasReturned =
+      lostResult === undefined &&
+      (plan.isJob || !isNonBlockingVerb(plan.verb)) &&
+      !plan.customCommand?.reboots;
     const onProgress = (message: string, stage = message): void =>
-      update(execution, { phase: 'watching', words: message, stage, ...(hasReturned && { hasReturned }) });
-    const trackedEnd = await track({
+      update(execution, { phase: 'watching', message, stage, ...(hasReturned && { hasReturned }) });
+    const trackedEnd = await trackAction({
       options,
       plan,
-      before,
-      lost,
+      snapshotBefore: before,
+      lostResult,
       sentAtMs: sentAt.monotonicMs,
       // A command that did not return may have taken effect at any time since it was sent.
-      sinceMs: lost === undefined || plan.own ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
+      sinceMs:
+        lostResult === undefined || plan.customCommand ? clock.now() : Math.min(sentAt.wallMs, clock.now()),
       signal: awaitsJobEnd ? AbortSignal.any([signal, awaitsJobEnd]) : signal,
       awaitsJobEnd: awaitsJobEnd !== undefined,
       onProgress,
       onRuns: (runs) => update(execution, { runs }),
     });
-    const end = endedWell(trackedEnd.outcome) && compare ? await compare(trackedEnd, onProgress) : trackedEnd;
+    const end =
+      isGoodOutcome(trackedEnd.outcome) && compare ? await compare(trackedEnd, onProgress) : trackedEnd;
     return {
       ...end,
-      exitCode: lost === undefined ? 0 : lost.exitCode,
+      exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
       ...(end.outcome === 'succeeded' && { lastLine }),
     };
   };
@@ -260,21 +265,26 @@ export const createRunner = (options: RunnerOptions) => {
     const earlyObjections = await awaitTurn(execution);
     if (signal.aborted) return NOT_SENT;
     if (earlyObjections.length > 0) return refusal(earlyObjections);
-    const connection = options.links.link(plan.target.node);
+    const connection = options.connections.connection(plan.target.node);
     if (connection === undefined) return refusal([`no ssh to ${plan.target.node}`]);
 
     const needsSudo = plan.commands.some(([program]) => program === 'sudo');
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
-    await options.askObstacles?.(plan);
+    await options.readObstacles?.(plan);
     const compare = await beginComparison(options, plan, connection, signal);
     const checkAgain = (): Promise<readonly string[]> =>
-      checkWithNewAnswers(options, plan, (cluster) => replan(plan, request, id, cluster).objections, signal);
+      checkWithFreshResults(
+        options,
+        plan,
+        (cluster) => replan(plan, request, id, cluster).objections,
+        signal,
+      );
     const lateObjections = await checkAgain();
     if (signal.aborted) return NOT_SENT;
     if (lateObjections.length > 0) return refusal(lateObjections);
 
-    const claim = await claimTurn(options, plan, {
+    const claim = await claimAction(options, plan, {
       intent: intentRecord(execution),
       objections: (override) => replan(plan, { ...request, ...override }, id).objections,
       checkAgain,
@@ -283,7 +293,7 @@ export const createRunner = (options: RunnerOptions) => {
     const end = signal.aborted
       ? NOT_SENT
       : await sendAndVerify(execution, connection, password?.input, compare);
-    if (end.outcome === 'failed') options.password?.doubt(connection.node);
+    if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
     const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));
     await claim.release(end);
@@ -299,7 +309,7 @@ export const createRunner = (options: RunnerOptions) => {
       part: request.part,
       phase: 'audit',
       startedAtMs: clock.now(),
-      words: '',
+      message: '',
     };
     const execution: Execution = { action, request, hasSent: false, abort: new AbortController() };
     const { outcome, message, lastLine } = await run(execution);
@@ -308,7 +318,7 @@ export const createRunner = (options: RunnerOptions) => {
       phase: 'done',
       endedAtMs: clock.now(),
       outcome,
-      ...(lastLine ? { words: `${message}: ${lastLine}`, wordsToKeep: message } : { words: message }),
+      ...(lastLine ? { message: `${message}: ${lastLine}`, storedMessage: message } : { message }),
       ...(!execution.hasSent && { isUnsent: true }),
     });
     return execution.action;

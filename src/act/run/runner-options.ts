@@ -5,27 +5,27 @@ import type { Action, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import type { Inspection, InspectOptions } from '../../observe/systemd/inspect.ts';
+import type { Inspection, InspectOptions } from '../../observe/processes/inspect.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { Audit } from '../audit-file/audit.ts';
-import type { Others } from './others.ts';
+import type { OtherConsoles } from './other-consoles.ts';
 import type { SudoPassword } from './sudo-password.ts';
 
 export type RunnerOptions = {
   readonly topology: Topology;
   readonly inventory: Inventory;
-  readonly links: { readonly link: (node: NodeName) => Link | undefined };
+  readonly connections: { readonly connection: (node: NodeName) => SshConnection | undefined };
   readonly audit: Pick<Audit, 'write' | 'writeOnce'>;
   /** The actions of other consoles. If absent, only this console's actions are considered. */
-  readonly others?: Others;
+  readonly otherConsoles?: OtherConsoles;
   /** Reads the start conditions, settings and files of the plan's units from the node into the facts. Never rejects. */
-  readonly askObstacles?: (plan: Plan) => Promise<void>;
+  readonly readObstacles?: (plan: Plan) => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.
    */
   readonly inspect?: (
-    connection: Link,
+    connection: SshConnection,
     units: readonly UnitName[],
     options: InspectOptions,
   ) => Promise<Inspection>;

@@ -4,15 +4,15 @@ import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
 import {
   type CommandOutput,
+  type CustomCommand,
+  customCommandExitText,
+  customCommandWaitMs,
   isAdHoc,
   isBuiltInReboot,
-  type OwnCommand,
-  ownExitText,
-  ownWaitMs,
-} from '../../model/actions/own-command.ts';
+} from '../../model/actions/custom-command.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
-import type { Link, RunResult } from '../../observe/ssh/types.ts';
+import type { RunResult, SshConnection } from '../../observe/ssh/types.ts';
 import { ABANDONED, type ActionEnd, type LostResult } from '../outcome/goal.ts';
 import { failureSummary } from './command-error.ts';
 import { captureLimits, outputOf } from './command-output.ts';
@@ -37,12 +37,12 @@ const lastLineOf = (text: string): string => {
 };
 
 const customCommandResult = (
-  command: OwnCommand,
+  command: CustomCommand,
   result: RunResult & { ok: true },
 ): SentCommand | ActionEnd => {
   const { exitCode, stdout, stderr, durationMs } = result;
   if (exitCode === 0) return { lastLine: lastLineOf(stdout) };
-  const message = ownExitText(command, exitCode, durationMs);
+  const message = customCommandExitText(command, exitCode, durationMs);
   return { outcome: 'failed', message, exitCode, lastLine: lastLineOf(stderr) || lastLineOf(stdout) };
 };
 
@@ -72,9 +72,9 @@ const adHocEnd = (result: RunResult, message: string): ActionEnd => {
 };
 
 const sendAdHoc = async (
-  command: OwnCommand,
+  command: CustomCommand,
   argv: readonly string[],
-  connection: Link,
+  connection: SshConnection,
   { signal, onCommand, onOutput }: SendOptions,
 ): Promise<ActionEnd> => {
   onCommand(argv, true);
@@ -89,7 +89,7 @@ const sendAdHoc = async (
 const EXIT_BY_SIGNAL = 255;
 
 /** Whether the exit code is the custom command's own result, and neither a systemctl error nor caused by a reboot. */
-const isCustomExitCode = (command: OwnCommand, exitCode: number): boolean => {
+const isCustomExitCode = (command: CustomCommand, exitCode: number): boolean => {
   const isSystemctlError = isBuiltInReboot(command) && exitCode !== 0;
   // A reboot may kill the command before the connection closes.
   const wasKilledByReboot = command.reboots && exitCode === EXIT_BY_SIGNAL;
@@ -147,19 +147,23 @@ const sshFailureResult = (
 export const sendCommands = async (
   options: RunnerOptions,
   plan: Plan,
-  connection: Link,
+  connection: SshConnection,
   sendOptions: SendOptions,
 ): Promise<SentCommand | ActionEnd> => {
-  if (isAdHoc(plan.own)) return sendAdHoc(plan.own, plan.commands[0] ?? [], connection, sendOptions);
+  if (isAdHoc(plan.customCommand))
+    return sendAdHoc(plan.customCommand, plan.commands[0] ?? [], connection, sendOptions);
   const { signal, input, onCommand } = sendOptions;
-  const timeoutMs = plan.own ? ownWaitMs(plan.own) : commandTimeoutMs(options, plan);
+  const timeoutMs = plan.customCommand
+    ? customCommandWaitMs(plan.customCommand)
+    : commandTimeoutMs(options, plan);
   let sentSoFar = 'nothing was sent';
   for (const [index, command] of plan.commands.entries()) {
     const isLast = index === plan.commands.length - 1;
     onCommand(command, isLast);
     const result = await connection.run(command, { timeoutMs, signal, input });
     if (!result.ok) return sshFailureResult(plan, result, { command, isLast, sentSoFar });
-    if (plan.own && isCustomExitCode(plan.own, result.exitCode)) return customCommandResult(plan.own, result);
+    if (plan.customCommand && isCustomExitCode(plan.customCommand, result.exitCode))
+      return customCommandResult(plan.customCommand, result);
     if (isLast && result.exitCode !== 0)
       return systemctlErrorResult(options, plan, connection.node, command, result);
     sentSoFar = `only ${verbOf(command)} ran`;

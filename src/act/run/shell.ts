@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { formatElapsed } from '../../model/text/durations.ts';
 import type { ShellRoute } from '../../observe/ssh/types.ts';
-import { recordHeader, type ShellRecord } from '../audit/model.ts';
+import { recordHeader, type ShellRecord } from '../audit/records.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { type Policy, policyObjections } from './policy.ts';
 
@@ -37,7 +37,7 @@ const refusalNotice = (text: string): ShellNotice => ({ text, tone: 'refused' })
 
 type ShellOutcome = Pick<
   Extract<ShellRecord, { readonly phase: 'outcome' }>,
-  'outcome' | 'words' | 'exitCode'
+  'outcome' | 'message' | 'exitCode'
 >;
 
 export const createShells = (options: ShellsOptions) => {
@@ -53,14 +53,14 @@ export const createShells = (options: ShellsOptions) => {
   ): Promise<ShellOutcome> => {
     const durationText = `after ${formatElapsed(tookMs)}`;
     const name = `shell on ${node}`;
-    if (end.kind === 'not-started') return { outcome: 'failed', words: `no ${name}: ${end.reason}` };
+    if (end.kind === 'not-started') return { outcome: 'failed', message: `no ${name}: ${end.reason}` };
     if (end.kind === 'killed')
-      return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${durationText}` };
+      return { outcome: 'failed', message: `${name}: ssh was ended by ${end.signal} ${durationText}` };
     // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
     const failure = end.code === 255 ? await route.lost() : undefined;
     return failure === undefined
-      ? { outcome: 'ended', words: `${name} ended (${end.code}) ${durationText}`, exitCode: end.code }
-      : { outcome: 'failed', words: `${name} lost ${durationText}: ${failure.detail}`, exitCode: end.code };
+      ? { outcome: 'ended', message: `${name} ended (${end.code}) ${durationText}`, exitCode: end.code }
+      : { outcome: 'failed', message: `${name} lost ${durationText}: ${failure.detail}`, exitCode: end.code };
   };
 
   const openAudited = async (node: NodeName, run: RunInTerminal, reason?: string): Promise<ShellNotice> => {
@@ -71,18 +71,18 @@ export const createShells = (options: ShellsOptions) => {
     if (!route.ok) return refusalNotice(`no shell on ${node}: ${route.reason}`);
     sessionCount += 1;
     const id = `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${sessionCount}`;
-    const fields = { verb: 'shell', target: node, node, commands: [route.words] } as const;
+    const fields = { verb: 'shell', target: node, node, commands: [route.argv] } as const;
     const record = () => ({ ...recordHeader(id, cluster, clock.now(), reason), ...fields });
     const intentWrite = await audit.write({ phase: 'intent', ...record() });
     if (!intentWrite.ok) return refusalNotice(`no shell: ${intentWrite.problem} – ${intentWrite.remedy}`);
     const startedAtMs = clock.monotonic();
-    const end = await run(route.words, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
+    const end = await run(route.argv, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
     const durationMs = Math.round(clock.monotonic() - startedAtMs);
     const shellOutcome = await endOf(node, end, durationMs, route);
     const outcomeWrite = await audit.write({ phase: 'outcome', ...record(), ...shellOutcome, durationMs });
     const text = outcomeWrite.ok
-      ? shellOutcome.words
-      : `${shellOutcome.words} (not in the audit: ${outcomeWrite.problem})`;
+      ? shellOutcome.message
+      : `${shellOutcome.message} (not in the audit: ${outcomeWrite.problem})`;
     return { text, tone: shellOutcome.outcome === 'ended' ? 'info' : 'bad' };
   };
 

@@ -3,10 +3,10 @@
  * each node before the first action there, and reaches a node only through the standard input of `sudo -S`.
  */
 import type { NodeName } from '../../model/inventory.ts';
-import type { Link } from '../../observe/ssh/types.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 
 /** Prompts for the password. Resolves with undefined without a response or a terminal. Never rejects. */
-export type AskPassword = (prompt: string) => Promise<string | undefined>;
+export type PromptForPassword = (prompt: string) => Promise<string | undefined>;
 
 export type SudoPassword = ReturnType<typeof createSudoPassword>;
 
@@ -18,17 +18,17 @@ const VERIFY_TIMEOUT_MS = 20_000;
 const VERIFY_COMMAND = ['sudo', '-S', '--prompt=', '-v'];
 const WRONG_PASSWORD = /incorrect password|no password was provided|try again|authentication/iu;
 
-export const createSudoPassword = (promptForPassword: AskPassword) => {
+export const createSudoPassword = (promptForPassword: PromptForPassword) => {
   let sharedPrompt: Promise<string | undefined> | undefined;
   const verifiedNodes = new Set<NodeName>();
   return {
     /** Makes the next action on the node verify the password again. The runner calls this after a failure. */
-    doubt: (node: NodeName): void => void verifiedNodes.delete(node),
+    requireVerification: (node: NodeName): void => void verifiedNodes.delete(node),
     /**
      * Resolves with the standard input for sudo on the connection's node, or with why nothing can be sent. Never
      * rejects.
      */
-    inputFor: async (connection: Link, signal: AbortSignal): Promise<SudoInput> => {
+    inputFor: async (connection: SshConnection, signal: AbortSignal): Promise<SudoInput> => {
       const { node } = connection;
       // Actions on several nodes at once share one prompt.
       sharedPrompt ??= promptForPassword(`sudo on ${node} asks for your password: `);

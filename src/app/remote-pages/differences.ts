@@ -8,15 +8,15 @@ import { ABSENT, type Trait, traitsOf, type UnitOnNode } from '../../diagnose/cl
 import { systemClock } from '../../lib/clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
-import type { ReadLine, RemotePageRequest } from '../../model/remote-page.ts';
-import { allNodes, listNodes } from '../../model/text/name-lists.ts';
+import { isSshUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
+import type { RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
+import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { sanitiseOutput } from '../../model/text/sanitise.ts';
+import { type FileText, readFile } from '../../observe/collect/read-file.ts';
+import { shellOn } from '../../observe/collect/shell.ts';
+import { readManifest } from '../../observe/software/manifest.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import { readManifest } from '../../observe/systemd/manifest.ts';
-import { type FileText, readFile } from '../../observe/systemd/read-file.ts';
-import { shellOn } from '../../observe/systemd/shell.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 
 const NODES_MAX = 10;
 const DIFFS_MAX = 12;
@@ -24,16 +24,16 @@ const LINE_CHARS = 400;
 /** The maximum edit distance. The time that a diff takes grows with its square. */
 const EDITS_MAX = 400;
 
-type NodeSample = UnitOnNode & { readonly link: Link };
+type NodeSample = UnitOnNode & { readonly connection: SshConnection };
 /** The nodes that have the same value of a trait, and the first of them. */
 type ValueGroup = {
   readonly nodes: string;
   readonly value: string;
-  readonly link: Link;
+  readonly connection: SshConnection;
   readonly path: string | undefined;
 };
 
-export const note = (text: string): ReadLine => ({ text, as: 'note' });
+export const note = (text: string): RemotePageLine => ({ text, as: 'note' });
 
 /** Groups the nodes by their value of a trait, the largest group first. A tie goes to the group with a healthy node. */
 const groupsOf = ({ values, paths }: Trait, samples: readonly NodeSample[]): readonly ValueGroup[] => {
@@ -58,17 +58,17 @@ const groupsOf = ({ values, paths }: Trait, samples: readonly NodeSample[]): rea
 const PRIVATE_KEY =
   /(?:PRIVATE|SECRET) KEY(?: BLOCK)? ?----|-BEGIN OpenVPN |NKEY SEED-|PuTTY-User-Key-File-|AGE-SECRET-KEY-|Private-key-format:/u;
 
-const readGroupFile = async ({ link, path }: ValueGroup): Promise<FileText> =>
-  path === undefined ? { text: '' } : readFile(shellOn(link), path);
+const readGroupFile = async ({ connection, path }: ValueGroup): Promise<FileText> =>
+  path === undefined ? { text: '' } : readFile(shellOn(connection), path);
 
 const diffLines = async (
   majority: ValueGroup,
   from: FileText,
   minority: ValueGroup,
-): Promise<readonly ReadLine[]> => {
-  if ('problem' in from) return [note(`${majority.link.node}: ${from.problem}`)];
+): Promise<readonly RemotePageLine[]> => {
+  if ('problem' in from) return [note(`${majority.connection.node}: ${from.problem}`)];
   const to = await readGroupFile(minority);
-  if ('problem' in to) return [note(`${minority.link.node}: ${to.problem}`)];
+  if ('problem' in to) return [note(`${minority.connection.node}: ${to.problem}`)];
   const label = ({ nodes, value }: ValueGroup): string =>
     value === ABSENT ? `${nodes}: no such file` : nodes;
   return patchLines({ ...from, label: label(majority) }, { ...to, label: label(minority) });
@@ -76,8 +76,8 @@ const diffLines = async (
 
 type DiffSide = { readonly label: string; readonly text: string };
 
-export const patchLines = (from: DiffSide, to: DiffSide): readonly ReadLine[] => {
-  const header: readonly ReadLine[] = [
+export const patchLines = (from: DiffSide, to: DiffSide): readonly RemotePageLine[] => {
+  const header: readonly RemotePageLine[] = [
     { text: `--- ${from.label}`, as: 'removed' },
     { text: `+++ ${to.label}`, as: 'added' },
   ];
@@ -90,7 +90,7 @@ export const patchLines = (from: DiffSide, to: DiffSide): readonly ReadLine[] =>
     ...patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
       note(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`),
       ...lines.map(
-        (line): ReadLine => ({
+        (line): RemotePageLine => ({
           // The lines are redacted after the comparison, so that a changed password still appears as a change.
           text: line.slice(0, 1) + sanitiseOutput(line.slice(1), LINE_CHARS),
           ...(line.startsWith('+') && { as: 'added' }),
@@ -104,7 +104,7 @@ export const patchLines = (from: DiffSide, to: DiffSide): readonly ReadLine[] =>
 const titleOf = ({ name, paths }: Trait): string => paths?.find((path) => path !== undefined) ?? name;
 
 /** Names the nodes that have the trait's file, but on which it could not be read. */
-const unreadableNotes = (trait: Trait, samples: readonly NodeSample[]): readonly ReadLine[] => {
+const unreadableNotes = (trait: Trait, samples: readonly NodeSample[]): readonly RemotePageLine[] => {
   const nodes = samples
     .filter((_, index) => trait.paths?.[index] && trait.values[index] === undefined)
     .map(({ node }) => node);
@@ -122,7 +122,7 @@ const summaryText = (differingTraits: readonly Trait[], scopeText: string, isInc
 const comparisonLines = async (
   samples: readonly NodeSample[],
   scopeText: string,
-): Promise<readonly ReadLine[]> => {
+): Promise<readonly RemotePageLine[]> => {
   const traits = traitsOf(samples).map((trait) => ({ ...trait, groups: groupsOf(trait, samples) }));
   const differingTraits = traits.filter(({ groups }) => groups.length > 1);
   const unreadableLines = traits.flatMap((trait) => unreadableNotes(trait, samples));
@@ -130,7 +130,7 @@ const comparisonLines = async (
   const identicalTraits = traits.filter(
     ({ groups, values }) => groups.length === 1 && !values.includes(undefined),
   );
-  const lines: ReadLine[] = [
+  const lines: RemotePageLine[] = [
     { text: summaryText(differingTraits, scopeText, unreadableLines.length > 0 || isPartial) },
     ...unreadableLines,
     ...(isPartial ? [note('Not all files of its configuration were compared.')] : []),
@@ -179,23 +179,23 @@ const chooseMembers = (request: RemotePageRequest, cluster: Cluster, members: re
 export const readDifferences = async (
   request: RemotePageRequest,
   cluster: Cluster,
-  connectionTo: (node: NodeName) => Link | undefined,
-): Promise<readonly ReadLine[]> => {
+  connectionTo: (node: NodeName) => SshConnection | undefined,
+): Promise<readonly RemotePageLine[]> => {
   const members = membersOf(cluster, request.service);
   const { chosenMembers, preferredUnit } = chooseMembers(request, cluster, members);
   const samplesPerMember = await Promise.all(
     chosenMembers.map(async (member): Promise<readonly NodeSample[]> => {
       const { node } = member;
-      const ssh = isLinkUp(cluster, node) ? connectionTo(node) : undefined;
-      const link = ssh && lowPriority(ssh);
+      const ssh = isSshUp(cluster, node) ? connectionTo(node) : undefined;
+      const connection = ssh && lowPriority(ssh);
       const unit =
         preferredUnit !== undefined && unitOn(cluster, node, preferredUnit)
           ? preferredUnit
           : unitNameAt(cluster, member);
-      if (link === undefined || unit === undefined) return [];
-      const { units = [], kernel } = (await readManifest(shellOn(link), [unit], systemClock)) ?? {};
+      if (connection === undefined || unit === undefined) return [];
+      const { units = [], kernel } = (await readManifest(shellOn(connection), [unit], systemClock)) ?? {};
       const enablement = unitOn(cluster, node, unit)?.unitFile;
-      return units.map((manifest) => ({ node, link, manifest, kernel, enablement }));
+      return units.map((manifest) => ({ node, connection, manifest, kernel, enablement }));
     }),
   );
   const samples = samplesPerMember.flat();
@@ -207,7 +207,7 @@ export const readDifferences = async (
     return [{ text: 'At least two nodes are needed for a comparison.' }, ...noResponseNotes];
   const scopeText =
     samples.length === members.length
-      ? allNodes(members.length)
+      ? allNodesPhrase(members.length)
       : `${samples.length} of ${members.length} nodes`;
   return [...noResponseNotes, ...(await comparisonLines(samples, scopeText))];
 };

@@ -2,25 +2,29 @@
 
 import PQueue from 'p-queue';
 import { captureLimits, outputOf } from '../../act/run/command-output.ts';
-import { type CommandOutput, type OwnCommand, ownCommandWords } from '../../model/actions/own-command.ts';
+import {
+  type CommandOutput,
+  type CustomCommand,
+  timeLimitedArgv,
+} from '../../model/actions/custom-command.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instancesOf, isLinkUp } from '../../model/lookup.ts';
-import type { ReadLine, RemotePageKind, RemotePageRequest } from '../../model/remote-page.ts';
-import { allNodes, listNodes } from '../../model/text/name-lists.ts';
+import { instancesOf, isSshUp } from '../../model/lookup.ts';
+import type { RemotePageKind, RemotePageLine, RemotePageRequest } from '../../model/remote-page.ts';
+import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { catCommand, readText, statusCommand } from '../../observe/collect/read-file.ts';
+import { shellOn } from '../../observe/collect/shell.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import { catCommand, readText, statusCommand } from '../../observe/systemd/read-file.ts';
-import { shellOn } from '../../observe/systemd/shell.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
+import { groupedOutput, redactedLines } from './command-output.ts';
 import { note, patchLines, readDifferences } from './differences.ts';
-import { groupedOutput, redactedLines } from './output.ts';
 
 type Reader = (
   request: RemotePageRequest,
   cluster: Cluster,
-  connectionTo: (node: NodeName) => Link | undefined,
-) => Promise<readonly ReadLine[]>;
+  connectionTo: (node: NodeName) => SshConnection | undefined,
+) => Promise<readonly RemotePageLine[]>;
 
 const LINE_CHARS = 2000;
 
@@ -53,7 +57,7 @@ const readUnitFile: Reader = async (request, cluster, connectionTo) => {
   const members = instancesOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
   const results = await Promise.all(
     members.slice(0, NODES_MAX).map(async ({ node, unit }) => {
-      const connection = isLinkUp(cluster, node) ? connectionTo(node) : undefined;
+      const connection = isSshUp(cluster, node) ? connectionTo(node) : undefined;
       return {
         node,
         unit,
@@ -75,7 +79,7 @@ const readUnitFile: Reader = async (request, cluster, connectionTo) => {
   if (commonVersion === undefined) return [{ text: 'The unit file could not be read.' }, ...problems];
   const scopeText =
     files.length === members.length
-      ? allNodes(files.length)
+      ? allNodesPhrase(files.length)
       : `the ${files.length} of ${members.length} nodes that were read`;
   const summary =
     otherVersions.length === 0
@@ -95,7 +99,7 @@ const readUnitFile: Reader = async (request, cluster, connectionTo) => {
     ...otherVersions.slice(0, DIFFS_MAX).flatMap((version) => patchLines(commonVersion, version)),
     { text: commonVersion.label, as: 'heading' },
     ...redactedLines(commonVersion.text, LINE_CHARS).map(
-      (text): ReadLine => (text.startsWith('#') ? note(text) : { text }),
+      (text): RemotePageLine => (text.startsWith('#') ? note(text) : { text }),
     ),
   ];
 };
@@ -103,16 +107,16 @@ const readUnitFile: Reader = async (request, cluster, connectionTo) => {
 const NODES_AT_ONCE = 32;
 
 const runOn = async (
-  command: OwnCommand,
+  command: CustomCommand,
   node: NodeName,
-  connection: Link | undefined,
+  connection: SshConnection | undefined,
 ): Promise<CommandOutput> =>
   connection === undefined
     ? { node, end: 'no ssh connection', text: '' }
     : outputOf(
         command,
         node,
-        await lowPriority(connection).run(ownCommandWords(command), captureLimits(command)),
+        await lowPriority(connection).run(timeLimitedArgv(command), captureLimits(command)),
       );
 
 /** Runs a read-only command that the operator has configured. */
@@ -120,10 +124,10 @@ const readOutput: Reader = async ({ run }, cluster, connectionTo) => {
   if (run === undefined) return [];
   const outputs = await new PQueue({ concurrency: NODES_AT_ONCE }).addAll(
     run.nodes.map(
-      (node) => () => runOn(run.own, node, isLinkUp(cluster, node) ? connectionTo(node) : undefined),
+      (node) => () => runOn(run.customCommand, node, isSshUp(cluster, node) ? connectionTo(node) : undefined),
     ),
   );
-  return [note(remoteCommand(run.own.run)), ...groupedOutput(outputs)];
+  return [note(remoteCommand(run.customCommand.run)), ...groupedOutput(outputs)];
 };
 
 const READERS: Readonly<Record<RemotePageKind, Reader>> = {

@@ -44,10 +44,8 @@ const rowUpdate = (row: number, before: string, after: string, rewritesWholeRow:
   if (before === '') return `${moveCursor(row, 0)}${after}`;
   const fullRewrite = `${moveCursor(row, 0)}${ERASE_TO_LINE_END}${after}`;
   if (rewritesWholeRow) return fullRewrite;
-  const [oldCells, newCells] = [
-    styledCharsFromTokens(tokenize(before)),
-    styledCharsFromTokens(tokenize(after)),
-  ];
+  const oldCells = styledCharsFromTokens(tokenize(before));
+  const newCells = styledCharsFromTokens(tokenize(after));
   // Terminals disagree on the width of some characters: after one of them, no cell of the row is where it should be.
   if (![...oldCells, ...newCells].every(({ value }) => isNarrow(value))) return fullRewrite;
   return changedRuns(oldCells, newCells)

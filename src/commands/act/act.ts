@@ -1,7 +1,6 @@
 /** The commands that change a node: `plasmatop restart`, `start`, `stop` and `systemctl`. */
 import type { ActionTarget } from '../../model/action.ts';
 import { canRoll, commandTargets, SYSTEMCTL_VERBS, type Verb, verbs } from '../../model/actions/verbs.ts';
-import { canAsk, readHidden } from '../ask.ts';
 import {
   type Command,
   type CommandContext,
@@ -14,18 +13,19 @@ import {
   choice,
   duration,
   jsonLines,
+  nodeFilterFlag,
   nodes,
-  onNode,
   type Row,
   text,
   wholeNumber,
 } from '../command-line/flags.ts';
 import { withApp } from '../live.ts';
-import { loadConfigFor } from '../load-config.ts';
+import { loadConfigWithServices } from '../load-config.ts';
+import { canPrompt, readHidden } from '../prompt.ts';
 import { readTargets } from '../targets.ts';
 
 const flags = {
-  ...onNode,
+  ...nodeFilterFlag,
   rolling: { help: 'for restart and reload: one target at a time; wait until each is healthy' },
   batch: { type: wholeNumber(1, 9999), help: 'with --rolling: N targets at a time (default 1)' },
   'all-at-once': { help: 'all targets at the same time' },
@@ -68,7 +68,7 @@ export const chooseBatch = (
   count: number,
   { rolling, batch, 'all-at-once': allAtOnce }: Context['flags'],
 ): number => {
-  const { interrupts, leavesDown, rolls } = verbs[verb];
+  const { interrupts, leavesDown, isAlwaysRolling } = verbs[verb];
   if (rolling && allAtOnce)
     throw refusal('--rolling and --all-at-once cannot be combined', 'Remove one of them.');
   if (batch !== undefined && !rolling) throw refusal('--batch needs --rolling', 'Add --rolling.');
@@ -84,14 +84,14 @@ export const chooseBatch = (
         : 'Add --rolling (one after the other) or --all-at-once.',
     );
   }
-  return rolling || (rolls && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
+  return rolling || (isAlwaysRolling && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
 };
 
 const runAction = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
     throw refusal('--timeout must be greater than 0', 'Leave out --timeout, or write 90s.');
-  const config = await loadConfigFor(context);
+  const config = await loadConfigWithServices(context);
   const selection = readTargets(verb, targetArgs, node, config);
   const steps = selection.targets.filter(({ kind }) => kind === 'step');
   if (verb === 'restart' && steps.length > 0 && steps.length < selection.targets.length)
@@ -113,8 +113,8 @@ const runAction = async (verb: Verb, targetArgs: readonly string[], context: Con
   }
   const { planAndRun } = await import('./plan-and-run.ts');
   const request = { ...selection, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
-  const askPassword = canAsk(context) ? (prompt: string) => readHidden(prompt, 2) : undefined;
-  return withApp({ config, askPassword }, context, (app) => planAndRun(app, request, context));
+  const promptPassword = canPrompt(context) ? (prompt: string) => readHidden(prompt, 2) : undefined;
+  return withApp({ config, promptPassword }, context, (app) => planAndRun(app, request, context));
 };
 
 const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => ({
@@ -127,19 +127,19 @@ const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => 
 
 const targetArguments = { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true } as const;
 
-const commonSpec = { flags, exits: ACTION_EXITS, answersByExitCode: true } as const;
+const commonSpec = { flags, exits: ACTION_EXITS, reportsByExitCode: true } as const;
 
 /** `specialCases`: the targets for which the verb is replaced or extended; see act/plan/choose-verb.ts. */
 const verbCommand = (verb: Verb, specialCases: readonly Row[], examples: readonly Row[]): Command =>
   defineCommand({
     ...commonSpec,
-    words: targetArguments,
+    args: targetArguments,
     sections: [
       targetsSection(commandTargets(verb)),
       ...(specialCases.length === 0 ? [] : [{ title: 'Special cases', rows: specialCases }]),
     ],
     examples,
-    run: (context) => runAction(verb, context.words, context),
+    run: (context) => runAction(verb, context.args, context),
   });
 
 const SYSTEMCTL_HELP: Readonly<Record<(typeof SYSTEMCTL_VERBS)[number], string>> = {
@@ -190,7 +190,7 @@ export const actionCommands = {
   ),
   systemctl: defineCommand({
     ...commonSpec,
-    words: {
+    args: {
       ...targetArguments,
       usage: 'VERB TARGET…',
       first: choice('VERB', 'a verb of this command', SYSTEMCTL_VERBS),
@@ -210,7 +210,7 @@ export const actionCommands = {
       ['plasmatop systemctl reset-failed node03 --yes', 'everything that has failed on a node'],
     ],
     run: async (context) => {
-      const [verbArg, ...targets] = context.words;
+      const [verbArg, ...targets] = context.args;
       const verb = SYSTEMCTL_VERBS.find((one) => one === verbArg);
       if (verb === undefined)
         throw refusal('systemctl needs a verb', `Choose one of: ${SYSTEMCTL_VERBS.join(', ')}.`);

@@ -3,29 +3,29 @@
  */
 
 import { chooseVerb } from '../../act/plan/choose-verb.ts';
-import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
+import { foreignActionsSentence, riskTexts } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
-import { asksRights } from '../../app/polling.ts';
+import { shouldCheckRights } from '../../app/polling.ts';
 import { peerPortOf } from '../../diagnose/health/quorum.ts';
 import { isLagUndecided } from '../../diagnose/health/replication.ts';
 import type { Action, ActionOutcome } from '../../model/action.ts';
-import { targetWord } from '../../model/actions/action-name.ts';
+import { targetShortName } from '../../model/actions/action-name.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf, sshFailureOf } from '../../model/lookup.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import type { AppState } from '../../state/state.ts';
-import { entriesOf } from '../../views/confirm/confirm-entries.ts';
-import { askConfirmation, canAsk } from '../ask.ts';
+import { planEntries } from '../../views/confirm/confirm-entries.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { firstDataMs, isFirstPollComplete, untilState } from '../live.ts';
-import { lineWriter } from '../output.ts';
+import { lineWriter } from '../print.ts';
+import { canPrompt, promptConfirmation } from '../prompt.ts';
 import type { NamedTargets } from '../targets.ts';
-import { type ActEnd, type ActWriter, changeKey, jsonWriter, textWriter } from './output.ts';
+import { type ActionCommandResult, type ActionWriter, changeKey, jsonWriter, textWriter } from './writers.ts';
 
 type ConfirmFlags = { readonly yes?: boolean; readonly confirm?: string };
 
@@ -51,7 +51,9 @@ const missingText = ({ facts, inventory, options }: AppState): string => {
   const nodesWithoutData = inventory.nodes
     .filter(
       ({ name, ssh }) =>
-        ssh !== undefined && !facts.units.has(name) && sshFailureOf(facts.links.get(name)) === undefined,
+        ssh !== undefined &&
+        !facts.units.has(name) &&
+        sshFailureOf(facts.connections.get(name)) === undefined,
     )
     .map(({ name }) => name);
   const pendingChecks = [...facts.checks.values()].filter((check) => !hasEnoughResults(check, options));
@@ -84,8 +86,9 @@ const waitForPlanData = async (
   const hasFact =
     (kind: 'rights' | 'processStats', nodes = targetNodes) =>
     ({ facts }: AppState): boolean =>
-      nodes.every((node) => facts.links.get(node)?.state !== 'up' || facts[kind].has(node));
-  if (asksRights(config())) await untilState(store, hasFact('rights'), OPTIONAL_FACT_TIMEOUT_MS, context);
+      nodes.every((node) => facts.connections.get(node)?.state !== 'up' || facts[kind].has(node));
+  if (shouldCheckRights(config()))
+    await untilState(store, hasFact('rights'), OPTIONAL_FACT_TIMEOUT_MS, context);
   // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, hasFact('processStats'), OPTIONAL_FACT_TIMEOUT_MS, context);
   // They also have the addresses at which the peer port of a group is tested.
@@ -137,13 +140,13 @@ export const consentFor = (
 
 /** Prefixes a message with the actions that other consoles are running, if there are any. */
 const withConcurrentActions = (message: string, plan: RolloutPlan, nowMs: number): string => {
-  const actions = plan.steps.flatMap((step) => step.plan.beside ?? []);
+  const actions = plan.steps.flatMap((step) => step.plan.concurrentActions ?? []);
   const sentence = foreignActionsSentence(actions, plan.risk, nowMs);
   return sentence === '' ? message : `${sentence}; ${message}`;
 };
 
 const riskPrefix = ({ risk }: RolloutPlan): string =>
-  risk === undefined ? '' : `${riskWords(risk).sentence} `;
+  risk === undefined ? '' : `${riskTexts(risk).sentence} `;
 
 /** Starts the app, shows the plan, asks, runs the action and tracks it. Resolves with the exit code. */
 export const planAndRun = async (
@@ -162,24 +165,26 @@ export const planAndRun = async (
 
   const options = { verb, requestedVerb, title, targets, ascii: config.ui.ascii };
   const humanWriter = textWriter(options);
-  const writer: ActWriter = isJson ? jsonWriter(options) : humanWriter;
+  const writer: ActionWriter = isJson ? jsonWriter(options) : humanWriter;
   const write = lineWriter(stdout);
-  const finish = (result: Omit<ActEnd, 'actions'> & Partial<Pick<ActEnd, 'actions'>>): number => {
+  const finish = (
+    result: Omit<ActionCommandResult, 'actions'> & Partial<Pick<ActionCommandResult, 'actions'>>,
+  ): number => {
     write(writer.end({ actions: [], ...result }, clock.now()));
     return result.exitCode;
   };
-  const giveUp = (outcome: ActEnd['outcome'], code: number, reason: string): number =>
-    finish({ outcome, exitCode: code, words: `${reason}; nothing was sent` });
+  const giveUp = (outcome: ActionCommandResult['outcome'], code: number, reason: string): number =>
+    finish({ outcome, exitCode: code, message: `${reason}; nothing was sent` });
 
   const planRequest = { verb, targets, name: title, batch };
   if (missingData === undefined && !stopped.aborted)
-    await app.askAbout(app.plan(planRequest).steps.map(({ plan }) => plan));
+    await app.refreshPlanInputs(app.plan(planRequest).steps.map(({ plan }) => plan));
   if (stopped.aborted) return giveUp('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missingData !== undefined)
     return giveUp('unseen', exitCode.unknown, `no answer in time from ${missingData}`);
   const plan = app.plan(planRequest);
   const verbChange = why === undefined ? [] : [{ label: requestedVerb, text: `as a ${verb}: ${why}` }];
-  const entries = [...verbChange, ...entriesOf({ plan }, app.store.getState(), 'full')];
+  const entries = [...verbChange, ...planEntries({ plan }, app.store.getState(), 'full')];
   write(writer.plan(plan, entries, clock.now()));
   if (plan.refusals.length > 0) return giveUp('refused', exitCode.refused, plan.refusals.join('; '));
   if (actionRequest.isDryRun) {
@@ -189,10 +194,10 @@ export const planAndRun = async (
   }
 
   const consent = consentFor(
-    plan.typed,
-    [...new Set(targets.map(targetWord))],
+    plan.confirmationText,
+    [...new Set(targets.map(targetShortName))],
     actionRequest,
-    canAsk(context),
+    canPrompt(context),
   );
   if (typeof consent === 'object') {
     const { message, remedy } = consent;
@@ -202,7 +207,12 @@ export const planAndRun = async (
   if (consent === 'ask') {
     // With --json the plan on stdout is for programs, so the operator reads it on stderr before the prompt.
     if (isJson) stderr.write(humanWriter.plan(plan, entries, clock.now()));
-    const isConfirmed = await askConfirmation(context, plan.typed, riskPrefix(plan), config.ui.banner);
+    const isConfirmed = await promptConfirmation(
+      context,
+      plan.confirmationText,
+      riskPrefix(plan),
+      config.ui.banner,
+    );
     if (stopped.aborted) return giveUp('stopped', exitCode.noPermission, 'stopped before the confirmation');
     if (!isConfirmed) return giveUp('unconfirmed', exitCode.noPermission, 'not confirmed');
   }
@@ -229,10 +239,10 @@ const EXIT_CODES: Readonly<Record<ActionOutcome, number>> = {
 };
 
 /** Returns how the command ends. `isAborted` is true after a signal or `--timeout`. */
-const resultOf = (rollout: Rollout, isAborted: boolean): ActEnd => {
+const resultOf = (rollout: Rollout, isAborted: boolean): ActionCommandResult => {
   const actions = rollout.steps.flatMap(({ action }) => action ?? []);
   const outcomes = actions.map(({ outcome = 'unknown' }) => outcome);
-  const result = { words: rollout.words, actions };
+  const result = { message: rollout.message, actions };
   if (rollout.state === 'done') {
     const outcome = outcomes.find((one) => one !== 'succeeded') ?? 'succeeded';
     return { ...result, outcome, exitCode: EXIT_CODES[outcome] };
@@ -254,9 +264,9 @@ const executePlan = async (
   plan: RolloutPlan,
   { reason, timeoutMs, confirm }: ActionRequest,
   stopped: AbortSignal,
-): Promise<ActEnd> => {
+): Promise<ActionCommandResult> => {
   if (rollouts === undefined || runner === undefined)
-    return { outcome: 'refused', words: 'ssh is not available', exitCode: exitCode.refused, actions: [] };
+    return { outcome: 'refused', message: 'ssh is not available', exitCode: exitCode.refused, actions: [] };
   let isAborted = false;
   const stop = (): void => {
     isAborted = true;
@@ -267,7 +277,7 @@ const executePlan = async (
   stopped.addEventListener('abort', stop, { once: true });
   const rollout = await rollouts.execute(plan, {
     reason,
-    hasTypedName: (confirm ?? plan.typed) !== undefined,
+    hasTypedName: (confirm ?? plan.confirmationText) !== undefined,
   });
   clearTimeout(deadline);
   stopped.removeEventListener('abort', stop);
@@ -300,7 +310,7 @@ const reportChanges = ({ store }: App, reportsEnds: boolean, report: Reporter): 
       else pendingTimers.set(action.id, setTimeout(reportChange, DEBOUNCE_MS, action, key));
     }
     const [rollout] = rollouts;
-    const gateText = rollout?.state === 'gate' ? rollout.words : '';
+    const gateText = rollout?.state === 'gate' ? rollout.message : '';
     if (gateText === lastGateText) return;
     lastGateText = gateText;
     clearTimeout(gateTimer);

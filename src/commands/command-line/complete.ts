@@ -17,7 +17,7 @@ const valuesOf = async (
   flags: ReadonlyMap<string, string | undefined>,
   { env, cwd, home }: Environment,
 ): Promise<readonly string[]> => {
-  const offers = type?.offers ?? [];
+  const offers = type?.completions ?? [];
   if (typeof offers !== 'string') return offers;
   const { loadConfig } = await import('../../config/load.ts');
   const [file, topologyFile, inventoryFile] = ['config', 'topology', 'inventory'].map((name) =>
@@ -55,7 +55,7 @@ const candidates = async (
       : undefined;
   if (pendingValueType !== undefined) return valuesOf(pendingValueType, current, flags, environment);
   if (at === undefined) return COMMANDS;
-  const { first, type, many } = command.words ?? {};
+  const { first, type, many } = command.args ?? {};
   const isFirst = !tokens.some(({ kind }) => kind === 'positional');
   if (isFirst) return valuesOf(first ?? type, current, flags, environment);
   return many ? valuesOf(type, current, flags, environment) : [];

@@ -13,14 +13,14 @@ type Completions = 'nodes' | 'targets' | readonly string[];
 export type ValueType<Value> = {
   /** The name of the value in the help, such as FILE or N. */
   readonly placeholder: string;
-  readonly read: (input: string) => Value | NotA;
-  readonly offers?: Completions;
+  readonly read: (input: string) => Value | InvalidValue;
+  readonly completions?: Completions;
   /** The value may be a negative number, which otherwise looks like a flag. */
   readonly negative?: true;
 };
 
 /** The result of `ValueType.read` for invalid input. */
-export class NotA {
+export class InvalidValue {
   /** Completes the error message "--timeout soon is not …", for example with "a duration". */
   readonly what: string;
   readonly remedy: string;
@@ -52,10 +52,10 @@ export type FlagValues<Definitions extends Flags> = {
 };
 
 /** Any text. Names are checked against the configuration, once it is read: see targets.ts. */
-export const text = (placeholder: string, offers?: Completions): ValueType<string> => ({
+export const text = (placeholder: string, completions?: Completions): ValueType<string> => ({
   placeholder,
   read: (input) => input,
-  offers,
+  completions,
 });
 
 export const file = text('FILE');
@@ -72,8 +72,9 @@ export const choice = <Choice extends string>(
 ): ValueType<Choice> => ({
   placeholder,
   read: (input) =>
-    choices.find((candidate) => candidate === input) ?? new NotA(typeName, suggestName(input, choices)),
-  offers: choices,
+    choices.find((candidate) => candidate === input) ??
+    new InvalidValue(typeName, suggestName(input, choices)),
+  completions: choices,
 });
 
 export const wholeNumber = (min: number, max: number): ValueType<number> => ({
@@ -81,7 +82,7 @@ export const wholeNumber = (min: number, max: number): ValueType<number> => ({
   read: (input) =>
     /^-?\d+$/u.test(input) && Number(input) >= min && Number(input) <= max
       ? Number(input)
-      : new NotA(`a number from ${min} to ${max}`, 'Write a whole number.'),
+      : new InvalidValue(`a number from ${min} to ${max}`, 'Write a whole number.'),
   negative: min < 0 || undefined,
 });
 
@@ -94,7 +95,7 @@ export const duration: ValueType<number> = {
     const ms = input === '0' ? 0 : parseDuration(input);
     return ms !== undefined && ms <= MAX_DURATION_MS
       ? ms
-      : new NotA('a duration', 'Write it like 90s, 10m or 1h30m, at most 7d.');
+      : new InvalidValue('a duration', 'Write it like 90s, 10m or 1h30m, at most 7d.');
   },
 };
 
@@ -102,11 +103,12 @@ export const duration: ValueType<number> = {
 export const time: ValueType<(nowMs: number) => number> = {
   placeholder: 'WHEN',
   read: (input) =>
-    parsePastTime(input) ?? new NotA('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
+    parsePastTime(input) ??
+    new InvalidValue('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
 };
 
 /** The section of the help for a command with a flag of the type `time`. */
-export const TIMES = {
+export const TIME_FORMATS_HELP = {
   title: 'Times for --since',
   rows: [
     ['2h, 30m, 7d, 1h30m', 'that long ago'],
@@ -124,11 +126,11 @@ export const speed: ValueType<number> = {
   read: (input) =>
     /^\d+(?:\.\d+)?$/u.test(input) && Number(input) > 0 && Number(input) <= MAX_SPEED
       ? Number(input)
-      : new NotA('a speed', `Write a number above 0, at most ${MAX_SPEED}, as in --speed 2.`),
+      : new InvalidValue('a speed', `Write a number above 0, at most ${MAX_SPEED}, as in --speed 2.`),
 };
 
 /** Flags of every command. */
-export const everywhere = {
+export const globalFlags = {
   config: { type: file, short: 'c', help: 'configuration file (default: the first plasmatop.yaml found)' },
   topology: { type: file, help: 'topology file (default: as configured, or found on the nodes)' },
   'read-only': { help: 'refuse every action on the cluster' },
@@ -139,11 +141,11 @@ export const everywhere = {
   version: { short: 'V', help: 'show the version' },
 } as const satisfies Flags;
 
-/** The flags of `everywhere` that mean nothing to a command without a cluster. */
-export const OF_A_CLUSTER = ['config', 'topology', 'read-only', 'no-color', 'ascii'] as const;
+/** The flags of `globalFlags` that mean nothing to a command without a cluster. */
+export const CLUSTER_ONLY_FLAGS = ['config', 'topology', 'read-only', 'no-color', 'ascii'] as const;
 
 /** Flags of the commands that open the console. */
-export const opening = {
+export const consoleFlags = {
   'screen-reader': { help: 'print sentences for a screen reader instead of a screen' },
   view: {
     type: choice('VIEW', 'a view', MAIN_VIEWS),
@@ -162,10 +164,10 @@ export const nodes = {
 } as const satisfies Flags;
 
 /** Arguments that mean the same as `--nodes`. */
-export const nodeWords = { usage: '[NODE…]', type: text('NODE', 'nodes'), many: true } as const;
+export const nodeArguments = { usage: '[NODE…]', type: text('NODE', 'nodes'), many: true } as const;
 
 /** The flag --node, which limits the targets to some nodes. */
-export const onNode = {
+export const nodeFilterFlag = {
   node: {
     type: text('NAME', 'nodes'),
     many: true,
@@ -177,4 +179,4 @@ export const json = { json: { help: 'print JSON' } } as const satisfies Flags;
 
 export const jsonLines = { json: { help: 'print one JSON object per line' } } as const satisfies Flags;
 
-export type SharedFlags = typeof everywhere & typeof opening & typeof nodes & typeof json;
+export type SharedFlags = typeof globalFlags & typeof consoleFlags & typeof nodes & typeof json;

@@ -1,8 +1,8 @@
 /** The text of `--help`. Pure. */
 import { twoColumns, wrapWords } from '../../model/text/columns.ts';
 import type { Command } from '../command.ts';
-import { everywhere, type Flag, type Flags, type Row } from './flags.ts';
-import { COMMANDS, type CommandName, summarise } from './list.ts';
+import { type Flag, type Flags, globalFlags, type Row } from './flags.ts';
+import { COMMANDS, type CommandName, commandSummary } from './list.ts';
 import { commonFlags, usageLine } from './parse.ts';
 
 const WIDTH = 78;
@@ -35,7 +35,7 @@ export const programHelp = (): string => {
   const groups = GROUPS.map(([title, names]) =>
     table(
       title,
-      names.map((name) => [name.padEnd(width), summarise(name)]),
+      names.map((name) => [name.padEnd(width), commandSummary(name)]),
     ),
   );
   const otherCommands = COMMANDS.filter((name) => !featuredCommands.includes(name));
@@ -44,9 +44,9 @@ export const programHelp = (): string => {
     groups.join('\n'),
     paragraph(`More commands: ${otherCommands.join(', ')}`),
     twoColumns([
-      [flagText('config', everywhere.config), 'the configuration (default: the first plasmatop.yaml)'],
+      [flagText('config', globalFlags.config), 'the configuration (default: the first plasmatop.yaml)'],
       ['NODE..., -i FILE', 'these nodes, or an Ansible inventory; else this host'],
-      ['--read-only', everywhere['read-only'].help],
+      ['--read-only', globalFlags['read-only'].help],
     ]).join('\n'),
     'All flags, examples and exit codes: plasmatop help COMMAND',
   ].join('\n\n')}\n`;
@@ -66,7 +66,7 @@ export const exitRows = (commandExits: readonly Row[]): readonly Row[] =>
 export const commandHelp = (name: CommandName, command: Command): string => {
   const { flags, sections = [], examples, exits } = command;
   return `${[
-    `${usageLine(name, command)}\n  ${summarise(name)}`,
+    `${usageLine(name, command)}\n  ${commandSummary(name)}`,
     ...(Object.keys(flags).length === 0 ? [] : [table('Flags', flagRows(flags))]),
     ...sections.flatMap(({ title, rows, after }) => [
       table(title, rows),

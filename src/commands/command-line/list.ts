@@ -53,7 +53,7 @@ export const isCommand = (name: string): name is CommandName => Object.hasOwn(CO
 
 export const COMMANDS: readonly CommandName[] = Object.keys(COMMAND_TABLE).filter(isCommand);
 
-export const summarise = (name: CommandName): string => COMMAND_TABLE[name].summary;
+export const commandSummary = (name: CommandName): string => COMMAND_TABLE[name].summary;
 
 export const loadCommand = async (name: CommandName): Promise<Command> =>
   (await COMMAND_TABLE[name].load()).command;

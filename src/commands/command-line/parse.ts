@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
 import { commandFor, isVerb } from '../../model/actions/verbs.ts';
 import { type Command, type Refusal, refusal } from '../command.ts';
-import { everywhere, type Flag, type Flags, NotA, nodeWords, type ValueType } from './flags.ts';
+import { type Flag, type Flags, globalFlags, InvalidValue, nodeArguments, type ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
 
 export type Invocation = {
@@ -13,15 +13,15 @@ export type Invocation = {
   readonly isNamed: boolean;
   /** The typed values of the flags that were given. With --help or --version, only that one. */
   readonly flags: Readonly<Record<string, unknown>>;
-  readonly words: readonly unknown[];
+  readonly args: readonly unknown[];
 };
 
-export const usageLine = (name: CommandName, { words }: Command): string =>
-  `plasmatop ${name === 'watch' ? '[watch]' : name}${words ? ` ${words.usage}` : ''}`;
+export const usageLine = (name: CommandName, { args }: Command): string =>
+  `plasmatop ${name === 'watch' ? '[watch]' : name}${args ? ` ${args.usage}` : ''}`;
 
 /** Returns the global flags, except those that the command excludes with `without`. */
 export const commonFlags = ({ without = [] }: Command): Flags =>
-  Object.fromEntries(Object.entries(everywhere).filter(([name]) => !without.some((one) => one === name)));
+  Object.fromEntries(Object.entries(globalFlags).filter(([name]) => !without.some((one) => one === name)));
 
 export const allFlags = (command: Command): Flags => ({ ...commonFlags(command), ...command.flags });
 
@@ -55,7 +55,7 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
   for (const [at, name] of argv.entries()) {
     if (!isCommand(name)) continue;
     const command = await loadCommand(name);
-    const flags = { ...everywhere, ...command.flags };
+    const flags = { ...globalFlags, ...command.flags };
     const first = tokenise(argv, flags).find(
       (token) => token.kind !== 'option' || !Object.hasOwn(flags, token.name),
     );
@@ -94,7 +94,8 @@ const refuseMistyped = (word: string): void => {
 /** Converts a value or throws a `Refusal`. `flag` is the prefix for the error message: "--timeout ". */
 const readValue = (type: ValueType<unknown>, typed: string, flag = ''): unknown => {
   const value = type.read(typed);
-  if (value instanceof NotA) throw refusal(`${flag}${typed || '""'} is not ${value.what}`, value.remedy);
+  if (value instanceof InvalidValue)
+    throw refusal(`${flag}${typed || '""'} is not ${value.what}`, value.remedy);
   return value;
 };
 
@@ -106,7 +107,7 @@ const meowName = (name: string): string =>
 const read = async (
   argv: readonly string[],
   given: ReadonlyMap<string, Flag>,
-): Promise<{ readonly flags: Readonly<Record<string, unknown>>; readonly words: readonly string[] }> => {
+): Promise<{ readonly flags: Readonly<Record<string, unknown>>; readonly args: readonly string[] }> => {
   const { default: meow } = await import('meow');
   // meow sets process.title, which would erase the arguments that `ps` shows. Deleting Node's property prevents that.
   const { title } = process;
@@ -132,7 +133,7 @@ const read = async (
     const typed = [value].flat().map((one) => readValue(type, String(one), `--${name} `));
     return [name, many ? typed : typed[0]];
   });
-  return { flags: Object.fromEntries(values), words: input };
+  return { flags: Object.fromEntries(values), args: input };
 };
 
 /**
@@ -160,7 +161,7 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
     if (token.kind === 'positional') positionals.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
-    if (!flag && Object.hasOwn(everywhere, token.name) && !nearestName(token.rawName, names)) {
+    if (!flag && Object.hasOwn(globalFlags, token.name) && !nearestName(token.rawName, names)) {
       // The flag exists, but not for this command: "unknown" would make the reader look for a typing error.
       throw refusal(`${name} takes no ${token.rawName}`, `Remove it. See: ${help}`);
     }
@@ -188,29 +189,29 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
     }
     given.set(token.name, flag);
   }
-  const bare = { name, command, isNamed, flags: {}, words: [] };
+  const bare = { name, command, isNamed, flags: {}, args: [] };
   const infoFlag = ['version', 'help'].find((one) => given.has(one));
   if (infoFlag !== undefined) return { ...bare, flags: { [infoFlag]: true } };
   const lateCommand = isNamed ? undefined : positionals.find(isCommand);
   if (lateCommand !== undefined)
     throw refusal(`the command ${lateCommand} must come first`, `See: plasmatop ${lateCommand} --help`);
-  const extra = command.words?.many ? undefined : positionals[command.words ? 1 : 0];
+  const extra = command.args?.many ? undefined : positionals[command.args ? 1 : 0];
   if (extra !== undefined) {
     throw refusal(`"${extra}" is one argument too many`, `Usage: ${usageLine(name, command)}. See: ${help}`);
   }
   // meow takes 20 ms to load.
   if (given.size + positionals.length === 0) return bare;
   const values = await read([...checked, '--', ...positionals], given);
-  if (command.words === nodeWords && positionals.length > 0) {
+  if (command.args === nodeArguments && positionals.length > 0) {
     const nodes = [values.flags.nodes ?? [], positionals].flat().join(',');
     return { ...bare, flags: { ...values.flags, nodes } };
   }
-  const { words: expected } = command;
+  const { args: expected } = command;
   return {
     ...bare,
     flags: values.flags,
-    words: expected
-      ? values.words.map((word, index) => readValue((index === 0 && expected.first) || expected.type, word))
+    args: expected
+      ? values.args.map((word, index) => readValue((index === 0 && expected.first) || expected.type, word))
       : [],
   };
 };

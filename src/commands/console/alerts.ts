@@ -10,7 +10,7 @@ import { lastStarts } from '../../diagnose/summary/episodes.ts';
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import { isSystemStopping } from '../../model/unit.ts';
+import { isSystemStopping } from '../../model/unit-state.ts';
 
 export type Alert = {
   readonly verdict: Verdict;
@@ -23,9 +23,9 @@ export type AlertState = {
   /** The grade that the last alert reported. */
   readonly grade: Grade;
   /** The finding id of the last alert, or its headline if it had no cause. */
-  readonly about?: string;
+  readonly topic?: string;
   /** When each cause was reported: all since the cluster was last healthy, and in the minute before that. */
-  readonly atMs: ReadonlyMap<string, number>;
+  readonly reportedAtMs: ReadonlyMap<string, number>;
   /** By subject: how long it has been faulty, and when last. Cause ids do not work: restarts change them. */
   readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
   /** By node: when it was last seen shutting down cleanly, or still unreachable after that. */
@@ -63,7 +63,7 @@ const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
   unknown: undefined,
 };
 
-export const NO_ALERTS: AlertState = { grade: 'healthy', atMs: new Map() };
+export const NO_ALERTS: AlertState = { grade: 'healthy', reportedAtMs: new Map() };
 
 /** Returns the keys in `AlertState.faults` for a cause. A fault without a known cause has the key ''. */
 const faultKeys = (cause?: Finding) => (cause?.subjects.length ? cause.subjects.map(subjectName) : ['']);
@@ -82,11 +82,13 @@ const trackFaultsAndReboots = (
     faults.set(key, { forMs: forMs + elapsedMs, lastMs: atMs });
   }
   const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
-  for (const { name, link, power, reachable, sinceMs } of nodes.values()) {
+  for (const { name, connection, power, reachable, sinceMs } of nodes.values()) {
     if (!reachable && atMs - sinceMs >= REBOOT_GRACE.degradedMs) continue;
     // A clean shutdown closes the ssh connection. After a loss of power or network, the connection only times out.
-    const isJustDisconnected = link.state !== 'none' && atMs - (link.goneMs ?? 0) < DEFAULT_DELAY_MS;
-    const hasClosed = isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(link)?.kind ?? '');
+    const isJustDisconnected =
+      connection.state !== 'none' && atMs - (connection.goneMs ?? 0) < DEFAULT_DELAY_MS;
+    const hasClosed =
+      isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(connection)?.kind ?? '');
     const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
     if (hasClosed || isStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
   }
@@ -109,13 +111,13 @@ const plannedWorkGrace = (
 
 /** Returns how long a fault must last before it raises an alert. Planned restarts and reboots get more time. */
 const alertDelayMs = (cause: Fault, cluster: Cluster, { reboots }: AlertState): number => {
-  const { nodes = [], rhythm } = cause ?? {};
+  const { nodes = [], recurrence } = cause ?? {};
   const isOutage = cause === undefined ? cluster.verdict === 'down' : cause.causesOutage;
   const isOnRebootingNodes = nodes.length > 0 && nodes.every((node) => reboots?.has(node));
   const detectorDelayMs = cause && !isOnRebootingNodes ? detectorOf(cause).notifyAfterMs : undefined;
   const deliberateStops = cluster.causes.filter((finding) => detectorOf(finding).isDeliberate);
   const grace = plannedWorkGrace(cluster, deliberateStops, reboots);
-  if (grace === undefined || rhythm || detectorDelayMs !== undefined)
+  if (grace === undefined || recurrence || detectorDelayMs !== undefined)
     return isOutage ? 0 : (detectorDelayMs ?? DEFAULT_DELAY_MS);
   if (!isOutage) return grace.degradedMs;
   // Planned work affects one node at a time, so several unavailable nodes are a real outage.
@@ -130,10 +132,7 @@ const alertDelayMs = (cause: Fault, cluster: Cluster, { reboots }: AlertState): 
  * Finds an unreported cause as severe as the current grade that began at least a minute after the last alert. Two
  * leaders are never part of an earlier fault: they often result from its repair, and lose data while all seems to work.
  */
-const findNewCause = (
-  { grade, atMs: reportedAtMs }: AlertState,
-  causes: readonly Finding[],
-): Finding | undefined =>
+const findNewCause = ({ grade, reportedAtMs }: AlertState, causes: readonly Finding[]): Finding | undefined =>
   causes.find(
     ({ id, verdict, variant, causesOutage, sinceMs }) =>
       (GRADES[verdict] === grade || (causesOutage && grade === 'down')) &&
@@ -143,10 +142,10 @@ const findNewCause = (
 
 /** Returns the report times to keep. After a recovery, only those that still suppress a repeat are kept. */
 const retainedReportTimes = (
-  { grade, atMs: reportedAtMs }: AlertState,
+  { grade, reportedAtMs }: AlertState,
   isHealthy: boolean,
   nowMs: number,
-): AlertState['atMs'] =>
+): AlertState['reportedAtMs'] =>
   isHealthy || grade === 'healthy'
     ? new Map([...reportedAtMs].filter(([, ms]) => nowMs - ms < REPEAT_MS))
     : reportedAtMs;
@@ -156,7 +155,7 @@ export const nextAlert = (state: AlertState, cluster: Cluster): AlertDecision =>
   const { headline, causes } = cluster;
   if (headline.verdictWithoutMaintenance === undefined) return alertFor(state, cluster);
   // A fault that went into maintenance is not over, so no recovery is reported. It alerts again after the maintenance.
-  if (state.grade === 'healthy' || causes.some(({ id }) => id === state.about)) return { state: NO_ALERTS };
+  if (state.grade === 'healthy' || causes.some(({ id }) => id === state.topic)) return { state: NO_ALERTS };
   if (headline.verdictWithoutMaintenance === 'unknown') return { state };
   const sentence = `Only maintenance is left. ${headline.sentence}`;
   return alertFor(state, { ...cluster, verdict: 'ok', causes: [], headline: { ...headline, sentence } });
@@ -169,7 +168,7 @@ type AlertDecision = { readonly state: AlertState; readonly alert?: Alert };
 
 const currentGrade = ({ verdict, services }: Cluster): Grade | undefined => {
   // The verdict is only "degraded" while requests still work, but a lost quorum must alert as "down".
-  const hasLostQuorum = [...services.values()].some(({ quorum }) => quorum?.standing === 'lost');
+  const hasLostQuorum = [...services.values()].some(({ quorum }) => quorum?.status === 'lost');
   return verdict === 'degraded' && hasLostQuorum ? 'down' : GRADES[verdict];
 };
 
@@ -196,7 +195,7 @@ const alertForNewCause = (
   if (finding === undefined) return { state };
   const cause = `${finding.where}: ${causeText(finding)}`;
   return {
-    state: { ...state, atMs: new Map([...state.atMs, [finding.id, atMs]]) },
+    state: { ...state, reportedAtMs: new Map([...state.reportedAtMs, [finding.id, atMs]]) },
     alert: { verdict, sentence: finding.summary, users: withoutGuess(headline), cause },
   };
 };
@@ -210,12 +209,12 @@ const alertForGrade = (
 ): AlertDecision => {
   const { verdict, headline, atMs } = cluster;
   const isHealthy = grade === 'healthy';
-  const topic = (isHealthy ? state.about : dueCauses[0]?.id) ?? headline.sentence;
+  const topic = (isHealthy ? state.topic : dueCauses[0]?.id) ?? headline.sentence;
   const { hasUnreportedRecovery: _, ...clearedState } = state;
-  if (grade === state.grade && topic === state.about) return { state: clearedState };
+  if (grade === state.grade && topic === state.topic) return { state: clearedState };
 
   const isWorse = grade === 'down' && state.grade === 'degraded';
-  const isRepeat = atMs - (state.atMs.get(topic) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS;
+  const isRepeat = atMs - (state.reportedAtMs.get(topic) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS;
   if (isRepeat && !isWorse)
     return { state: isHealthy ? { ...clearedState, hasUnreportedRecovery: true } : clearedState };
 
@@ -223,7 +222,7 @@ const alertForGrade = (
   const prefix = isHealthy && cluster.warnings.length > 0 ? 'The checks pass again. ' : '';
   const reportedAtMs = new Map([...retainedReportTimes(state, isHealthy, atMs), [topic, atMs]]);
   return {
-    state: { ...clearedState, grade, about: topic, atMs: reportedAtMs },
+    state: { ...clearedState, grade, topic, reportedAtMs },
     alert: {
       verdict,
       sentence: `${prefix}${headline.sentence}`,
@@ -248,7 +247,7 @@ const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
   if (grade !== 'healthy') {
     // The reported fault is over, although the cluster is not healthy. If the fault returns, it must alert again.
     if (faults.length === 0 && state.grade !== 'healthy')
-      return { state: { ...state, about: undefined, hasUnreportedRecovery: true } };
+      return { state: { ...state, topic: undefined, hasUnreportedRecovery: true } };
     const justifiesGrade = (fault: Fault) =>
       grade === 'degraded' || fault === undefined || fault.causesOutage;
     if (!faults.filter(justifiesGrade).some(isDue)) return { state };
@@ -258,7 +257,7 @@ const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
   if (state.hasUnreportedRecovery) return alertForGrade(state, cluster, grade, dueCauses);
   // A recurring fault that was reported raises no alert when it pauses, nor when it returns.
   const isKnownRecurrence =
-    dueCauses.length > 0 && dueCauses.every(({ id, rhythm }) => rhythm && state.atMs.has(id));
+    dueCauses.length > 0 && dueCauses.every(({ id, recurrence }) => recurrence && state.reportedAtMs.has(id));
   if (isKnownRecurrence && state.grade === 'down') return { state };
   return grade === state.grade
     ? alertForNewCause(state, cluster, dueCauses)

@@ -1,41 +1,42 @@
 /** Runs an app until it ends: as the console on a terminal, elsewhere as a stream of lines. */
 
 import { tmpdir } from 'node:os';
-import type { AskPassword } from '../../act/run/sudo-password.ts';
-import { serveActivities } from '../../app/activities.ts';
+import type { PromptForPassword } from '../../act/run/sudo-password.ts';
+import { pollVisibleProcesses } from '../../app/activities.ts';
 import { type App, createApp } from '../../app/app.ts';
 import type { ConsoleEffectKind, TerminalEffectKind } from '../../app/effects.ts';
 import { createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
-import { serveUnitLists } from '../../app/unit-lists.ts';
-import { serveUnwatchedUnits } from '../../app/unwatched-units.ts';
-import { serveVersions } from '../../app/versions.ts';
+import { pollUnitLists } from '../../app/unit-lists.ts';
+import { unwatchedUnitEffects } from '../../app/unwatched-units.ts';
+import { pollVersions } from '../../app/versions.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { Cluster, ClusterEvent } from '../../model/cluster.ts';
-import { formatDateTime, plural } from '../../model/text/durations.ts';
-import { needsLogin, SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { needsLogin, SMALL_CLUSTER_NODES } from '../../model/topology/check-schedule.ts';
 import { type EffectHandlers, runEffect } from '../../state/effects.ts';
 import { eventSubject } from '../../state/rows.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
 import type { AppState, ConfigStatus, Mode } from '../../state/state.ts';
 import type { StateStore } from '../../state/store.ts';
-import { keptText } from '../../views/config-words.ts';
+import { invalidConfigText } from '../../views/config-status.ts';
 import { type CommandContext, exitCode } from '../command.ts';
-import { ignoresOwnLoad, untilAborted } from '../live.ts';
-import { droppingWriter } from '../output.ts';
-import { lendingEffects } from './lend-terminal.ts';
-import { lookBackOn } from './look-back.ts';
-import { notifyOn } from './notify.ts';
+import { ignoresConsoleLoad, untilAborted } from '../live.ts';
+import { droppingWriter } from '../print.ts';
+import { foregroundEffectHandlers } from './foreground-effects.ts';
+import { createHistoryBrowser } from './history-browser.ts';
+import { startAlerts } from './notify.ts';
 import { recordConsole } from './record.ts';
 import { createForegroundRunner } from './run-in-foreground.ts';
-import type { Follow } from './watch-files.ts';
+import type { StartUpdater } from './watch-files.ts';
 
-type PasswordPrompt = { read?: AskPassword };
+type PasswordPrompt = { read?: PromptForPassword };
 
 /** How long the first frame waits for unreachable nodes. Connecting continues in the background. */
 const PREFLIGHT_MS = 2500;
@@ -55,15 +56,15 @@ const eventLine = (event: ClusterEvent): string =>
 
 /** The headline in one line: what is wrong, what users notice, and the cause. */
 const headlineLine = ({ atMs, headline }: Cluster): string => {
-  const { verdict, here, sentence, users, cause, causeLabel = 'note', remedy } = headline;
-  return timedLine(atMs, verdict, here, sentence, users, cause && `${causeLabel}: ${cause}`, remedy);
+  const { verdict, localProblem, sentence, users, cause, causeLabel = 'note', remedy } = headline;
+  return timedLine(atMs, verdict, localProblem, sentence, users, cause && `${causeLabel}: ${cause}`, remedy);
 };
 
 /** Writes changes until a signal comes; returns the exit code. `startUpdater` keeps the configuration up to date. */
 const runAsStream = async (
   app: App,
   { stdout, stopped, clock }: CommandContext,
-  startUpdater: Follow | undefined,
+  startUpdater: StartUpdater | undefined,
 ): Promise<number> => {
   if (stopped.aborted) return exitCode.ok;
   let lastSeq = -1;
@@ -73,7 +74,7 @@ const runAsStream = async (
   let lastStatus: ConfigStatus | undefined;
   const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
     if (config !== lastStatus) {
-      if (config?.kind === 'bad') report(keptText(config));
+      if (config?.kind === 'bad') report(invalidConfigText(config));
       else if (lastStatus?.kind === 'bad') report('the error in the file is fixed');
       lastStatus = config;
     }
@@ -82,8 +83,8 @@ const runAsStream = async (
       write(eventLine(event));
     }
     // Ages in the headline change every second. A line is written only when the sentence changes.
-    const { here = '', sentence } = cluster.headline;
-    const headline = `${here} ${sentence}`;
+    const { localProblem = '', sentence } = cluster.headline;
+    const headline = `${localProblem} ${sentence}`;
     if (headline === lastHeadline) return;
     lastHeadline = headline;
     write(headlineLine(cluster));
@@ -106,13 +107,13 @@ const headStartMs = ({ facts }: AppState): number => {
   const { size: nodeCount } = new Set(
     facts.checks.values().flatMap(({ target }) => (needsLogin(target) ? [] : [target.node])),
   );
-  return nodeCount <= SMALL_CLUSTER ? 0 : Math.min(HEAD_START.maxMs, nodeCount * HEAD_START.perNodeMs);
+  return nodeCount <= SMALL_CLUSTER_NODES ? 0 : Math.min(HEAD_START.maxMs, nodeCount * HEAD_START.perNodeMs);
 };
 
 /** ssh may ask for a passphrase or about a host key. It must do so before the screen takes the terminal. */
-const promptForLogins = async ({ links }: App, { stderr, stopped }: CommandContext): Promise<void> => {
-  if (!(await links?.needsPrompt(PREFLIGHT_MS, stopped))) return;
-  await links?.preflight({
+const promptForLogins = async ({ connections }: App, { stderr, stopped }: CommandContext): Promise<void> => {
+  if (!(await connections?.needsPrompt(PREFLIGHT_MS, stopped))) return;
+  await connections?.preflight({
     interactive: true,
     write: (line) => stderr.write(`plasmatop: ${line}\n`),
     timeoutMs: PREFLIGHT_MS,
@@ -128,7 +129,7 @@ export const runConsole = async (
   config: Config,
   source: Mode['source'],
   context: CommandContext,
-  startUpdater?: Follow,
+  startUpdater?: StartUpdater,
 ): Promise<number> => {
   const { clock, random, stdin, stdout, stderr, env, stopped } = context;
   // `read` is set only when the screen opens, because there is no terminal to prompt on before that.
@@ -144,13 +145,13 @@ export const runConsole = async (
     clock,
     random,
     network: context.network,
-    ignoresOwnLoad: ignoresOwnLoad(env),
+    ignoresConsoleLoad: ignoresConsoleLoad(env),
     source,
     runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
-    askPassword: async (prompt) => passwordPrompt.read?.(prompt),
+    promptPassword: async (prompt) => passwordPrompt.read?.(prompt),
   });
-  const stopAlerts = notifyOn(app, context);
+  const stopAlerts = startAlerts(app, context);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await runAsStream(app, context, startUpdater);
     // Ink loads while ssh waits for the nodes.
@@ -163,8 +164,8 @@ export const runConsole = async (
     return await runAsStream(app, context, startUpdater);
   } finally {
     stopAlerts();
-    for (const { plan, words } of await app.stop()) {
-      stderr.write(`plasmatop: ${actionName(plan)}: ${words}\n`);
+    for (const { plan, message } of await app.stop()) {
+      stderr.write(`plasmatop: ${actionName(plan)}: ${message}\n`);
     }
     await recording.close();
   }
@@ -201,10 +202,10 @@ const runOnTerminal = async (
   app: App,
   config: Config,
   context: CommandContext,
-  startUpdater: Follow | undefined,
+  startUpdater: StartUpdater | undefined,
   passwordPrompt: PasswordPrompt,
 ): Promise<number> => {
-  const { clock, stdin, stdout, env, stopped, takeCrashes } = context;
+  const { clock, stdin, stdout, env, stopped, setCrashHandler } = context;
   const theme = themeOf(config, context);
   let crash: unknown;
   let close = (): void => {};
@@ -214,19 +215,19 @@ const runOnTerminal = async (
     crash ??= error;
     close();
   };
-  takeCrashes(onCrash);
+  setCrashHandler(onCrash);
   const screenStore = createScreenStore(app.store);
   const screen = config.ui.screenReader
     ? (await import('./screen-reader.ts')).openScreenReader({
         store: screenStore,
         stdin,
         stdout,
-        hasCodes: canPlaceCursor(env.TERM),
+        supportsEscapeCodes: canPlaceCursor(env.TERM),
       })
     : await openDrawnScreen(screenStore, theme, context);
 
   const foregroundRunner = createForegroundRunner(screen, context);
-  passwordPrompt.read = foregroundRunner.askHidden;
+  passwordPrompt.read = foregroundRunner.promptHidden;
   close = (): void => {
     foregroundRunner.close();
     screen.close();
@@ -238,11 +239,11 @@ const runOnTerminal = async (
   for (const event of ['end', 'close', 'error'] as const) stdin.on(event, close);
 
   const journals = createJournals(app);
-  const unitLists = serveUnitLists(app, clock);
-  const unwatchedUnits = serveUnwatchedUnits(app, clock);
-  const stopActivities = serveActivities(app);
-  const stopVersions = serveVersions(app, clock);
-  const foregroundEffects = lendingEffects(app, screenStore, screen, foregroundRunner, context);
+  const unitLists = pollUnitLists(app, clock);
+  const unwatchedUnits = unwatchedUnitEffects(app, clock);
+  const stopActivities = pollVisibleProcesses(app);
+  const stopVersions = pollVersions(app, clock);
+  const foregroundEffects = foregroundEffectHandlers(app, screenStore, screen, foregroundRunner, context);
   const terminalEffects: EffectHandlers<TerminalEffectKind> = {
     quit: close,
     suspend: foregroundEffects.suspend,
@@ -265,7 +266,8 @@ const runOnTerminal = async (
   await new Promise((resolve) => process.nextTick(resolve));
   app.start();
   // The remaining logins begin only now, because starting their processes would delay the first frame.
-  if (app.store.getState().mode.source === 'live') app.links?.connectAll(headStartMs(app.store.getState()));
+  if (app.store.getState().mode.source === 'live')
+    app.connections?.connectAll(headStartMs(app.store.getState()));
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
   const updater = startUpdater?.(app);
@@ -273,7 +275,7 @@ const runOnTerminal = async (
   const historyBrowser =
     app.store.getState().mode.source === 'past'
       ? undefined
-      : lookBackOn(screenStore, app, clock, journals, terminalEffects);
+      : createHistoryBrowser(screenStore, app, clock, journals, terminalEffects);
   await screen.closed.catch(onCrash);
   stopHandling();
   updater?.stop();
@@ -284,7 +286,7 @@ const runOnTerminal = async (
   stopActivities();
   stopVersions();
   stopped.removeEventListener('abort', close);
-  takeCrashes(undefined);
+  setCrashHandler(undefined);
   if (crash !== undefined) throw crash;
   return exitCode.ok;
 };

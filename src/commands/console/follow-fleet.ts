@@ -3,14 +3,14 @@
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { NodeEntry } from '../../config/schema.ts';
-import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import { evaluateFleet } from '../../diagnose/fleet/evaluate-fleet.ts';
 import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
-import { openedNodes } from '../../observe/prometheus/opened-node.ts';
+import { findNodeWithPeers } from '../../observe/prometheus/node-with-peers.ts';
 import type { CommandContext } from '../command.ts';
-import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
+import { type ConfigLoader, followFiles, type StartUpdater } from './watch-files.ts';
 
 /** Querying more often brings no new data, even if Prometheus scrapes every second. */
 const MIN_INTERVAL_MS = 2000;
@@ -21,7 +21,7 @@ const MIN_STALE_MS = 60_000;
 
 /** `load` reads the configuration, with the nodes that were opened. */
 export const followFleet =
-  (load: LoadWith, { clock }: Pick<CommandContext, 'clock'>): Follow =>
+  (load: ConfigLoader, { clock }: Pick<CommandContext, 'clock'>): StartUpdater =>
   (app: App) => {
     const { store } = app;
     const stopController = new AbortController();
@@ -36,20 +36,20 @@ export const followFleet =
       const startedMs = clock.monotonic();
       // A changed configuration may name another Prometheus, so no client is kept.
       const client = createPrometheusClient(prometheus);
-      const result = await client.look({ prometheus, topology, cluster });
+      const result = await client.pollFleet({ prometheus, topology, cluster });
       await client.close();
       if (stopController.signal.aborted) return 0;
       const { fleet: lastReport } = store.getState();
       if (result.ok) {
         const { node, group } = prometheus;
-        const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
+        const fleet = evaluateFleet({ topology, labels: { node, group }, results: result.answers });
         const staleAfterMs = Math.max(MIN_STALE_MS, SCRAPES_TO_STALE * prometheus.scrapeMs);
         const dataMs = clock.now() - result.ageMs;
         store.dispatch({ kind: 'fleet', report: { fleet, dataMs, staleAfterMs } });
       } else {
         // The last report stays on the screen, with its age.
         const { problem, remedy } = result;
-        store.dispatch({ kind: 'fleet', report: { ...lastReport, trouble: { problem, remedy } } });
+        store.dispatch({ kind: 'fleet', report: { ...lastReport, queryFailure: { problem, remedy } } });
       }
       // A query that takes long is sent less often.
       const tookMs = clock.monotonic() - startedMs;
@@ -68,7 +68,7 @@ export const followFleet =
       const { prometheus, topology, cluster, file } = app.config();
       if (prometheus === undefined || watchedNodes.has(node)) return;
       const client = createPrometheusClient(prometheus);
-      const lookup = await openedNodes(node, { prometheus, topology, cluster }, client.ask);
+      const lookup = await findNodeWithPeers(node, { prometheus, topology, cluster }, client.runQuery);
       await client.close();
       if (stopController.signal.aborted) return;
       if (!lookup.ok) {

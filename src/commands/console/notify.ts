@@ -40,7 +40,10 @@ const runCommand = async (
 };
 
 /** Sends alerts as the cluster changes. Returns a function that unsubscribes. */
-export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: CommandContext): (() => void) => {
+export const startAlerts = (
+  { store, config }: App,
+  { env, stdout, stopped }: CommandContext,
+): (() => void) => {
   let alertState = NO_ALERTS;
   return store.subscribe(({ cluster, inventory }, before) => {
     if (cluster === before.cluster) return;

@@ -5,14 +5,14 @@ import type { ChildEnd } from '../../act/run/shell.ts';
 import { reasonIn } from '../../lib/error-code.ts';
 import { abandonedDirectories, makeProcessDirectory } from '../../lib/process-alive.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { ForegroundRunner, Words } from './run-in-foreground.ts';
+import type { ForegroundRunner, ProgramArgv } from './run-in-foreground.ts';
 
 const PREFIX = 'plasmatop-page';
 /** Characters that make a command line need a shell; git uses the same rule. */
 const NEEDS_SHELL = /[|&;<>()$`\\"' \t\n*?[#~=%]/u;
 
 /** The command that shows `file` in the pager `configuredPager`, or in less if none is set. */
-export const pagerArgs = (configuredPager: string | undefined, file: string): Words => {
+export const pagerArgs = (configuredPager: string | undefined, file: string): ProgramArgv => {
   const pager = configuredPager?.trim() || 'less';
   // The file is passed as an argument, so that the shell parses only what the operator wrote.
   return NEEDS_SHELL.test(pager) ? ['sh', '-c', `${pager} "$@"`, pager, file] : [pager, file];
@@ -26,11 +26,11 @@ const fileName = (title: string): string =>
     .slice(0, 80) || 'text';
 
 export type PagerOptions = {
-  readonly lender: Pick<ForegroundRunner, 'run'>;
+  readonly foregroundRunner: Pick<ForegroundRunner, 'run'>;
   readonly pager: string | undefined;
   /** The directory in which the private directory is created. */
   readonly runtimeDir: string;
-  readonly after: (exit: ChildEnd) => void;
+  readonly onEnd: (exit: ChildEnd) => void;
 };
 
 /**
@@ -39,7 +39,7 @@ export type PagerOptions = {
  */
 export const showInPager = async (
   { title, text }: { readonly title: string; readonly text: string },
-  { lender, pager, runtimeDir, after }: PagerOptions,
+  { foregroundRunner, pager, runtimeDir, onEnd }: PagerOptions,
 ): Promise<string | undefined> => {
   let directory: string | undefined;
   const remove = async (): Promise<void> => {
@@ -54,11 +54,11 @@ export const showInPager = async (
     await writeFile(file, text, { mode: 0o600, flag: 'wx' });
     // The text comes from a node: less must not run a shell or an editor, or open other files, from within it.
     const env = { LESSSECURE: '1' };
-    const end = await lender.run(pagerArgs(pager, file), {
+    const end = await foregroundRunner.run(pagerArgs(pager, file), {
       env,
-      after: async (exit) => {
+      onEnd: async (exit) => {
         await remove();
-        after(exit);
+        onEnd(exit);
       },
     });
     return problemOf(end);

@@ -1,7 +1,7 @@
 /** Records the observations of an open console, if the configuration enables recording. */
 
 import type { AppOptions } from '../../app/app.ts';
-import { keepIdentity } from '../../config/identity.ts';
+import { saveClusterIdentity } from '../../config/identity.ts';
 import type { Config } from '../../config/types.ts';
 import { createRecorder, type Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -29,13 +29,13 @@ export const recordConsole = (
     const { record, inventory, isFleet } = config();
     // Prometheus keeps the past of a fleet itself.
     if (!record.enabled || isFleet) return;
-    if (inventory !== savedInventory) keepIdentity({ record });
+    if (inventory !== savedInventory) saveClusterIdentity({ record });
     savedInventory = inventory;
     if (record.directory !== directory) {
       // The configuration is now that of another cluster.
       void recorder?.close();
       directory = record.directory;
-      recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews: onNotice });
+      recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNotice });
     }
     recorder?.record(observations, before, after);
   };

@@ -2,27 +2,31 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
-import { readHidden } from '../ask.ts';
 import type { CommandContext } from '../command.ts';
+import { readHidden } from '../prompt.ts';
 
 const KILL_AFTER_MS = 500;
 const CLOSING: ChildEnd = { kind: 'not-started', reason: 'the console is closing' };
 
-export type Words = readonly [string, ...string[]];
+export type ProgramArgv = readonly [string, ...string[]];
 
 export type ForegroundRun = {
   /** A line written before the program starts. */
-  readonly says?: string;
+  readonly introLine?: string;
   readonly env?: CommandContext['env'];
   /** Called when the program has ended, before the screen is back. */
-  readonly after?: (exit: ChildEnd) => Promise<void> | void;
+  readonly onEnd?: (exit: ChildEnd) => Promise<void> | void;
 };
 
 export type ForegroundRunner = ReturnType<typeof createForegroundRunner>;
 
 export const createForegroundRunner = (
   screen: Screen,
-  { stdout, env: baseEnv, takeInterrupts }: Pick<CommandContext, 'stdout' | 'env' | 'takeInterrupts'>,
+  {
+    stdout,
+    env: baseEnv,
+    setInterruptHandler,
+  }: Pick<CommandContext, 'stdout' | 'env' | 'setInterruptHandler'>,
 ) => {
   let child: ChildProcess | undefined;
   let isClosing = false;
@@ -37,7 +41,7 @@ export const createForegroundRunner = (
     runningChild.once('exit', () => clearTimeout(timer));
   };
 
-  const runToEnd = ([file, ...args]: Words, env: CommandContext['env']): Promise<ChildEnd> =>
+  const runToEnd = ([file, ...args]: ProgramArgv, env: CommandContext['env']): Promise<ChildEnd> =>
     new Promise((resolve) => {
       if (isClosing) return resolve(CLOSING);
       child = spawn(file, args, { stdio: 'inherit', env });
@@ -56,7 +60,7 @@ export const createForegroundRunner = (
   const withTerminal = async <Result>(work: () => Promise<Result>): Promise<Result | undefined> => {
     if (isClosing) return undefined;
     // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
-    takeInterrupts(() => {});
+    setInterruptHandler(() => {});
     try {
       return await screen.runInForeground(async () => {
         const modes = terminalModes();
@@ -68,15 +72,15 @@ export const createForegroundRunner = (
     } catch {
       return undefined;
     } finally {
-      takeInterrupts(undefined);
+      setInterruptHandler(undefined);
     }
   };
 
   return {
     close,
-    lend: withTerminal,
+    withTerminal,
     /** Prompts for a line without echo; undefined if the operator cancelled. Never rejects. */
-    askHidden: (prompt: string) =>
+    promptHidden: (prompt: string) =>
       withTerminal(async () => {
         const onChild = (reader: ChildProcess): void => {
           child = reader;
@@ -86,12 +90,12 @@ export const createForegroundRunner = (
         return input;
       }),
     /** Runs a program until it ends. Never rejects. */
-    run: async (args: Words, { says, env = {}, after }: ForegroundRun = {}): Promise<ChildEnd> =>
+    run: async (args: ProgramArgv, { introLine, env = {}, onEnd }: ForegroundRun = {}): Promise<ChildEnd> =>
       (await withTerminal(async () => {
-        if (says !== undefined) stdout.write(`${says}\n`);
+        if (introLine !== undefined) stdout.write(`${introLine}\n`);
         const exit = await runToEnd(args, { ...baseEnv, ...env });
         child = undefined;
-        await after?.(exit);
+        await onEnd?.(exit);
         return exit;
       })) ?? CLOSING,
   };

@@ -3,12 +3,12 @@
 import type { Screen, ScreenOptions } from '../../app/terminal/render.tsx';
 import { createTerminalControl, drainStdin, releaseStdin } from '../../app/terminal/terminal-control.ts';
 import { createKeyboard } from '../../hooks/keyboard.ts';
-import { announce, sayHeadline } from '../../views/screen-reader/announce.ts';
-import { sayView } from '../../views/screen-reader/say-view.tsx';
+import { announce, describeHeadline } from '../../views/screen-reader/announce.ts';
+import { describeView } from '../../views/screen-reader/describe-view.tsx';
 
 type ScreenReaderOptions = Pick<ScreenOptions, 'store' | 'stdin' | 'stdout'> & {
   /** False for a dumb terminal, which prints escape codes as text. */
-  readonly hasCodes: boolean;
+  readonly supportsEscapeCodes: boolean;
 };
 
 /** Rows that PgUp and PgDn move by. */
@@ -17,20 +17,27 @@ const PAGE_ROWS = 12;
 const SOURCE_TEXTS = { live: '', demo: ' Demo.', past: ' A recording of the past.' };
 
 /** Reads out the current state, then each change, until closed. */
-export const openScreenReader = ({ store, stdin, stdout, hasCodes }: ScreenReaderOptions): Screen => {
+export const openScreenReader = ({
+  store,
+  stdin,
+  stdout,
+  supportsEscapeCodes,
+}: ScreenReaderOptions): Screen => {
   const { promise: ended, resolve: finish } = Promise.withResolvers<void>();
   let isSuspended = false;
   const writeLines = (lines: readonly string[]): void => {
     if (lines.length > 0 && !isSuspended) stdout.write(`${lines.join('\n')}\n`);
   };
   // There is no frame to wait for: a change of the store is written at once.
-  const keyboard = createKeyboard({ store, stdin, stdout, hasCodes, drawn: async () => {} });
+  const keyboard = createKeyboard({ store, stdin, stdout, supportsEscapeCodes, drawn: async () => {} });
   store.dispatch({ kind: 'resized', bodyRows: PAGE_ROWS });
   const { cluster, mode } = store.getState();
   const modes = `${mode.readOnly ? ' Read-only.' : ''}${SOURCE_TEXTS[mode.source]}`;
   writeLines([
     `plasmatop, ${store.getState().inventory.cluster}.${modes} Changes are read out as they happen.`,
-    ...(cluster.dataAgeMs === undefined ? sayHeadline(store.getState()) : sayView(store.getState())),
+    ...(cluster.dataAgeMs === undefined
+      ? describeHeadline(store.getState())
+      : describeView(store.getState())),
     'Keys: ? for help, : to find anything by name, enter to open, q to quit.',
   ]);
   const unsubscribe = store.subscribe((after, before) => writeLines(announce(before, after)));
@@ -48,7 +55,7 @@ export const openScreenReader = ({ store, stdin, stdout, hasCodes }: ScreenReade
       resume: async () => {
         isSuspended = false;
         keyboard.take();
-        writeLines(sayView(store.getState()));
+        writeLines(describeView(store.getState()));
       },
     };
   });

@@ -7,23 +7,23 @@ import type { LoadOptions } from '../../config/load-inputs.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
-import { SMALL_CLUSTER } from '../../model/topology/check-schedule.ts';
+import { SMALL_CLUSTER_NODES } from '../../model/topology/check-schedule.ts';
 import type { EffectHandlers } from '../../state/effects.ts';
-import type { Reloaded } from '../../state/state.ts';
+import type { ReloadResult } from '../../state/state.ts';
 
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;
 
 /** Loads the configuration from the file `configFile`. `discovered` supplies the services if the file describes none. */
-export type LoadWith = (configFile?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
+export type ConfigLoader = (configFile?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
 /** The running source of a console's cluster, with handlers for the effects that this kind of source can answer. */
-export type Following = Partial<EffectHandlers<'watch-node' | 'travel'>> & {
+export type AppUpdater = Partial<EffectHandlers<'watch-node' | 'travel'>> & {
   readonly stop: () => void;
 };
 
 /** Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. */
-export type Follow = (app: App) => Following;
+export type StartUpdater = (app: App) => AppUpdater;
 
 /** Some file systems round the times of files down to two seconds. */
 const TIME_PRECISION_MS = 2000;
@@ -33,10 +33,10 @@ const mayHaveChangedSinceStart = (file: string): boolean => {
   return !changedMs.ok || changedMs.value >= performance.timeOrigin - TIME_PRECISION_MS;
 };
 
-export const followFiles = (app: App, load: (configFile?: string) => LoadedConfig): Following => {
-  const reread = (): Reloaded => app.reload(load(app.config().file));
+export const followFiles = (app: App, load: (configFile?: string) => LoadedConfig): AppUpdater => {
+  const reread = (): ReloadResult => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password. A large inventory is slow to read a second time.
-  const isLarge = app.config().inventory.nodes.length > SMALL_CLUSTER;
+  const isLarge = app.config().inventory.nodes.length > SMALL_CLUSTER_NODES;
   if (!isLarge || app.config().files.some(mayHaveChangedSinceStart)) reread();
   const { notes, clusterFlags } = app.config();
   const text = withClusterFlags('part of the inventory was skipped; see plasmatop doctor', clusterFlags);

@@ -1,14 +1,14 @@
 /** `plasmatop [watch]`: the console on the configured cluster. */
 
 import { defineCommand, wrongConfig } from '../command.ts';
-import { nodes, nodeWords, opening } from '../command-line/flags.ts';
+import { consoleFlags, nodeArguments, nodes } from '../command-line/flags.ts';
 import { readConfig, tryConfig } from '../load-config.ts';
 import { runConsole } from './console.ts';
-import { followFiles, type LoadWith } from './watch-files.ts';
+import { type ConfigLoader, followFiles } from './watch-files.ts';
 
 export const command = defineCommand({
-  words: nodeWords,
-  flags: { ...nodes, ...opening },
+  args: nodeArguments,
+  flags: { ...nodes, ...consoleFlags },
   examples: [
     ['plasmatop', 'with the first plasmatop.yaml found; without one, this host'],
     ['plasmatop node01 node02 node03', 'without a configuration'],
@@ -17,7 +17,7 @@ export const command = defineCommand({
     ['plasmatop | tee changes.log', 'without a terminal: one line per change'],
   ],
   run: async (context) => {
-    const load: LoadWith = (configFile, discovered) => tryConfig(context, configFile, discovered);
+    const load: ConfigLoader = (configFile, discovered) => tryConfig(context, configFile, discovered);
     const loaded = load();
     if (!loaded.ok) throw wrongConfig(loaded.problems);
     const { config } = loaded;
@@ -26,8 +26,13 @@ export const command = defineCommand({
       return runConsole(config, 'live', context, followFleet(load, context));
     }
     if (!config.needsDiscovery) return runConsole(config, 'live', context, (app) => followFiles(app, load));
-    const { showAsFound } = await import('../discover/find-services.ts');
-    const { NOTHING_YET } = await import('../../discovery/describe.ts');
-    return runConsole(readConfig(context, NOTHING_YET), 'live', context, showAsFound(load, context));
+    const { discoverInBackground } = await import('../discover/find-services.ts');
+    const { EMPTY_DISCOVERY } = await import('../../discovery/to-topology.ts');
+    return runConsole(
+      readConfig(context, EMPTY_DISCOVERY),
+      'live',
+      context,
+      discoverInBackground(load, context),
+    );
   },
 });

@@ -4,15 +4,15 @@ import type { Config } from '../../config/types.ts';
 import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DraftService } from '../../discovery/draft.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { dependenciesOf, isSystemOrJob, portsOf, stepByName } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
-import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import { hasUnit, matchesUnitPattern, unitNames } from '../../model/topology/service-units.ts';
+import { topologyOn } from '../../model/topology/shared-unit-names.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 
 /** A discovered service may be one of several units of a configured service, or all instances of a template. */
 const matches = (service: Service, { unit: { unit } }: DraftService): boolean =>
-  hasUnit(service, unit) || unitNames(service).some((name) => fits(unit, name));
+  hasUnit(service, unit) || unitNames(service).some((name) => matchesUnitPattern(unit, name));
 
 /** Several configured services may have the unit, on different nodes. */
 const configuredMatches = (topology: Topology, draftService: DraftService): readonly Service[] =>

@@ -5,20 +5,20 @@ import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { CONFIG_FILE } from '../../config/paths.ts';
 import type { NodeEntry } from '../../config/schema.ts';
-import { inlineYaml } from '../../config/topology/source.ts';
+import { inlineYaml } from '../../config/topology/parse-yaml.ts';
 import type { Config } from '../../config/types.ts';
-import { type DiscoveryResult, gapsIn } from '../../discovery/discovery-result.ts';
-import { configurationText, topologyText } from '../../discovery/write-files.ts';
+import { type DiscoveryResult, discoveryGaps } from '../../discovery/discovery-result.ts';
+import { configurationText, topologyText } from '../../discovery/render-yaml.ts';
 import { gapSentence } from '../../model/blind-spot.ts';
-import { UNNAMED } from '../../model/inventory.ts';
+import { DEFAULT_CLUSTER_NAME } from '../../model/inventory.ts';
 import { shellQuote, withClusterFlags } from '../../model/text/shell-quote.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
 import { directory, nodes, text } from '../command-line/flags.ts';
 import { hasConfig, readConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';
-import { findAll } from './find-services.ts';
-import { checkPlace, saveFile } from './save.ts';
+import { discoverThoroughly } from './find-services.ts';
+import { checkDestination, saveFile } from './save.ts';
 
 const TOPOLOGY_FILE = 'topology.yaml';
 const DOCTOR_ADVICE = 'for the reason, run: plasmatop doctor';
@@ -42,9 +42,9 @@ const keptSettings = (file: string): string =>
     .join('');
 
 /** Returns the configured settings of each node, and the user of `ops@node01`. */
-const nodeSettings = ({ inventory, writtenNodes }: Config): readonly NodeEntry[] =>
+const nodeSettings = ({ inventory, configuredNodeEntries }: Config): readonly NodeEntry[] =>
   inventory.nodes.map(({ name, address, ssh = address }) => ({
-    ...(writtenNodes?.find((entry) => entry.name === name) ?? { name }),
+    ...(configuredNodeEntries?.find((entry) => entry.name === name) ?? { name }),
     ...(ssh !== address && { ssh }),
   }));
 
@@ -52,7 +52,7 @@ type Context = CommandContext<typeof flags>;
 
 /** Prints what discovery could not read. */
 const warnOfGaps = (discovery: DiscoveryResult, config: Config, { stderr }: Context): void => {
-  for (const gap of gapsIn(discovery)) stderr.write(`plasmatop: ${gapSentence(gap)}\n`);
+  for (const gap of discoveryGaps(discovery)) stderr.write(`plasmatop: ${gapSentence(gap)}\n`);
   for (const { name } of config.inventory.nodes) {
     if (discovery.nodes.some(({ node }) => node === name)) continue;
     const problem = `${name} could not be read, so the file lists no services for it`;
@@ -63,7 +63,7 @@ const warnOfGaps = (discovery: DiscoveryResult, config: Config, { stderr }: Cont
 /** Saves the topology and the configuration or, with `--out -`, prints them. */
 const writeFiles = (discovery: DiscoveryResult, config: Config, context: Context): void => {
   const { stdout, cwd } = context;
-  const { out = '.', force = false, cluster = UNNAMED } = context.flags;
+  const { out = '.', force = false, cluster = DEFAULT_CLUSTER_NAME } = context.flags;
   const configPath = resolve(cwd, out, CONFIG_FILE);
   const currentConfigPath = config.file === undefined ? undefined : resolve(cwd, config.file);
   const keptLines = currentConfigPath === configPath ? keptSettings(currentConfigPath) : '';
@@ -92,14 +92,14 @@ const discover = async (context: Context): Promise<number> => {
   const { out = '.', force = false, diff } = context.flags;
   // The destination is checked first, so that half a minute of discovery is not wasted.
   if (!diff && out !== '-')
-    for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkPlace(resolve(cwd, out, name), force);
+    for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkDestination(resolve(cwd, out, name), force);
 
   if ((context.flags.nodes ?? context.flags.inventory) === undefined && !hasConfig(context)) {
     const remedy = 'name them with --nodes a,b,c or --inventory FILE; this host is --nodes this-host';
     throw refusal('no configuration names the nodes', remedy, exitCode.config);
   }
   const config = readConfig({ ...context, takesFleet: true });
-  const discovery = await findAll(config, context);
+  const discovery = await discoverThoroughly(config, context);
   if (stopped.aborted) return exitCode.ok;
   if (discovery === undefined)
     throw refusal('no node could be read over ssh', DOCTOR_ADVICE, exitCode.unavailable);

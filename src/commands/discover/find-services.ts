@@ -6,31 +6,36 @@
 import { rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
-import { keepIdentity } from '../../config/identity.ts';
+import { saveClusterIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { statePath } from '../../config/paths.ts';
 import { readServiceHistory } from '../../config/service-history.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
-import { type Discovered, describe, isAsking, NOTHING_YET } from '../../discovery/describe.ts';
 import { discover, hasUnits } from '../../discovery/discover.ts';
 import type { DiscoveryResult } from '../../discovery/discovery-result.ts';
 import type { DiscoverOptions } from '../../discovery/discovery-state.ts';
-import { remember } from '../../discovery/memory-file.ts';
+import { syncDiscoveryMemory } from '../../discovery/memory-file.ts';
 import { skipRejected } from '../../discovery/rejections.ts';
+import {
+  type DiscoveredTopology,
+  EMPTY_DISCOVERY,
+  hasUnprobedServices,
+  toDiscoveredTopology,
+} from '../../discovery/to-topology.ts';
 import { pause } from '../../lib/pause.ts';
 import { tryRead } from '../../lib/try-read.ts';
+import { pick } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { pick } from '../../model/pick.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownRoutes } from '../../observe/checks/routes.ts';
-import type { Links } from '../../observe/ssh/control.ts';
+import type { SshPool } from '../../observe/ssh/pool.ts';
 import { hasNoSignalSince } from '../../observe/systemd/signal-feed.ts';
 import type { CommandContext } from '../command.ts';
-import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
-import { openLinks, untilState } from '../live.ts';
+import { type ConfigLoader, followFiles, type StartUpdater } from '../console/watch-files.ts';
+import { openConnections, untilState } from '../live.ts';
 
 /** The time between two searches that found nothing. */
 export const RETRY_MS = 5000;
@@ -47,7 +52,7 @@ const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 /** The configuration and the connections are read on each use, because they may change while a console is open. */
 type ClusterAccess = {
   readonly config: () => Config;
-  readonly links: Links | undefined;
+  readonly connections: SshPool | undefined;
   readonly knownRoutes?: KnownRoutes;
 };
 
@@ -58,14 +63,14 @@ async function* findServices(
   { clock, random, stopped, ...environment }: CommandContext,
 ): AsyncGenerator<DiscoveryResult> {
   const { knownRoutes } = cluster;
-  const link = (node: NodeName) => cluster.links?.link(node);
+  const connection = (node: NodeName) => cluster.connections?.connection(node);
   /** The settings on which the results of the prober depend. */
   const settings = () => pick(cluster.config(), 'tls', 'credentials');
   const openProber = (proberSettings = settings()) => {
     const { timeoutMs } = cluster.config().poll;
     return {
       proberSettings,
-      prober: createProber({ ...proberSettings, timeoutMs, clock, random, link, knownRoutes }),
+      prober: createProber({ ...proberSettings, timeoutMs, clock, random, connection, knownRoutes }),
     };
   };
   let latest = openProber();
@@ -87,7 +92,7 @@ async function* findServices(
   try {
     yield* discover({
       nodes: () => cluster.config().inventory.nodes.map((node) => pick(node, 'name', 'address', 'via')),
-      link,
+      connection,
       prober: { probe: skipRejected(probe, rejectedRequestsFile, clock.now, settings), close },
       ignored: () => cluster.config().ignoredUnits,
       settings,
@@ -105,23 +110,23 @@ const mergeWithEarlierRuns = (
   config: Config,
   context: CommandContext,
 ): DiscoveryResult => {
-  keepIdentity(config);
+  saveClusterIdentity(config);
   const runs = new Map(readServiceHistory(config).map(({ name, lastRuns }) => [name, lastRuns]));
   const ignoredUnits = unitSet(config.ignoredUnits);
   const wasRunning: DiscoveryResult['wasRunning'] = ({ name, unit }, node) =>
     !ignoredUnits.has(unit) && runs.get(name)?.some((run) => run.node === node) === true;
-  return remember({ ...result, wasRunning }, context, context.clock.now(), config.inventory.id);
+  return syncDiscoveryMemory({ ...result, wasRunning }, context, context.clock.now(), config.inventory.id);
 };
 
 /** Resolves with the result of the last round; undefined when no node could be reached. */
-export const findAll = async (
+export const discoverThoroughly = async (
   config: Config,
   context: CommandContext,
 ): Promise<DiscoveryResult | undefined> => {
-  const links = openLinks(config, context);
+  const connections = openConnections(config, context);
   let lastResult: DiscoveryResult | undefined;
   let resultCount = 0;
-  const cluster = { config: () => config, links };
+  const cluster = { config: () => config, connections };
   try {
     for await (const result of findServices(cluster, { rounds: ROUNDS.files }, context)) {
       // The first result has only one node and no services, so the progress line waits for the second.
@@ -133,7 +138,7 @@ export const findAll = async (
       resultCount += 1;
     }
   } finally {
-    await links?.close();
+    await connections?.close();
   }
   return lastResult;
 };
@@ -144,35 +149,37 @@ const runsPlasmaCloud = (result: DiscoveryResult, isComplete = true): boolean =>
 
 /**
  * Discovers the services for a one-off command. The first complete result is offered to `isEnough`, which can end the
- * search early. Resolves with `NOTHING_YET` if no node answers, and with undefined if the built-in topology fits.
+ * search early. Resolves with `EMPTY_DISCOVERY` if no node answers, and with undefined if the built-in topology fits.
  */
-export const search = async (
+export const discoverQuickly = async (
   config: Config,
-  links: Links | undefined,
+  connections: SshPool | undefined,
   context: CommandContext,
-  isEnough?: (result: Discovered) => Promise<boolean>,
-): Promise<Discovered | undefined> => {
+  isEnough?: (result: DiscoveredTopology) => Promise<boolean>,
+): Promise<DiscoveredTopology | undefined> => {
   let lastResult: DiscoveryResult | undefined;
   let tryEarlyEnd = isEnough;
-  const cluster = { config: () => config, links };
+  const cluster = { config: () => config, connections };
   for await (const result of findServices(cluster, { rounds: ROUNDS.command }, context)) {
     if (runsPlasmaCloud(result, lastResult !== undefined)) return undefined;
     lastResult = result;
     const isIncomplete = result.silent.length > 0 || result.nodes.some(({ hidesSockets }) => hidesSockets);
-    if (isIncomplete || result.draft.services.length === 0 || isAsking(result)) continue;
-    if (await tryEarlyEnd?.(describe(mergeWithEarlierRuns(result, config, context)))) break;
+    if (isIncomplete || result.draft.services.length === 0 || hasUnprobedServices(result)) continue;
+    if (await tryEarlyEnd?.(toDiscoveredTopology(mergeWithEarlierRuns(result, config, context)))) break;
     tryEarlyEnd = undefined;
   }
-  return lastResult === undefined ? NOTHING_YET : describe(mergeWithEarlierRuns(lastResult, config, context));
+  return lastResult === undefined
+    ? EMPTY_DISCOVERY
+    : toDiscoveredTopology(mergeWithEarlierRuns(lastResult, config, context));
 };
 
-/** For a console that has opened with `NOTHING_YET`: shows the services as they are found. */
-export const showAsFound = (load: LoadWith, context: CommandContext): Follow => {
-  let discovered: Discovered | undefined = NOTHING_YET;
+/** For a console that has opened with `EMPTY_DISCOVERY`: shows the services as they are found. */
+export const discoverInBackground = (load: ConfigLoader, context: CommandContext): StartUpdater => {
+  let discovered: DiscoveredTopology | undefined = EMPTY_DISCOVERY;
   const reload = (configFile?: string): LoadedConfig => load(configFile, discovered);
   const show = (app: App, result: DiscoveryResult): void => {
     try {
-      discovered = describe(result);
+      discovered = toDiscoveredTopology(result);
       app.reload(reload(), `${plural(result.draft.services.length, 'service')} found`);
     } catch (error) {
       // The services that were found before stay on the screen.

@@ -27,7 +27,7 @@ const cannotCreate = (message: string, remedy = 'Choose another directory with -
   refusal(message, remedy, exitCode.cannotCreate);
 
 /** Throws a `Refusal` if it is known beforehand that the file cannot be written. */
-export const checkPlace = (path: string, force: boolean): void => {
+export const checkDestination = (path: string, force: boolean): void => {
   if (!existsSync(path)) return;
   if (!statSync(path).isFile()) throw cannotCreate(`${path} is not a regular file`);
   if (force) return;

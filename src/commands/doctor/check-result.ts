@@ -6,7 +6,7 @@ export type CheckState = 'ok' | 'warning' | 'failed' | 'skipped';
 export type CheckResult = {
   readonly check: string;
   readonly state: CheckState;
-  readonly words: string;
+  readonly message: string;
   readonly ms?: number;
   /** A command or a sentence that says how to fix the problem. */
   readonly remedy?: string;
@@ -18,17 +18,17 @@ export type Section = {
   readonly findings: readonly CheckResult[];
 };
 
-export const ok = (check: string, words: string, ms?: number): CheckResult => ({
+export const ok = (check: string, message: string, ms?: number): CheckResult => ({
   check,
   state: 'ok',
-  words,
+  message,
   ms,
 });
 
 const problemWithState =
   (state: 'warning' | 'failed') =>
-  (check: string, words: string, remedy: string, ms?: number): CheckResult => ({
-    ...ok(check, words, ms),
+  (check: string, message: string, remedy: string, ms?: number): CheckResult => ({
+    ...ok(check, message, ms),
     state,
     ...(remedy === '' ? {} : { remedy }),
   });
@@ -36,7 +36,11 @@ const problemWithState =
 export const warning = problemWithState('warning');
 export const failed = problemWithState('failed');
 
-export const skipped = (check: string, words: string): CheckResult => ({ check, state: 'skipped', words });
+export const skipped = (check: string, message: string): CheckResult => ({
+  check,
+  state: 'skipped',
+  message,
+});
 
 export const worstOf = (sections: readonly Section[]): 'ok' | 'warning' | 'failed' => {
   if (countOf(sections, 'failed') > 0) return 'failed';

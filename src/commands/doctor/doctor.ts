@@ -1,22 +1,22 @@
 /** `plasmatop doctor`: checks this host, the ssh connection to every node and its endpoints, and says what to do. */
 
 import PQueue from 'p-queue';
-import { judgeOptionsOf, probeOptionsOf } from '../../config/judge-options.ts';
+import { evaluationOptionsOf, probeOptionsOf } from '../../config/evaluation-options.ts';
 import type { Config } from '../../config/types.ts';
+import { pick } from '../../model/collections.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
-import { pick } from '../../model/pick.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
-import type { Links } from '../../observe/ssh/control.ts';
+import type { SshPool } from '../../observe/ssh/pool.ts';
 import { type CommandContext, defineCommand, exitCode } from '../command.ts';
-import { json, nodes, onNode } from '../command-line/flags.ts';
+import { json, nodeFilterFlag, nodes } from '../command-line/flags.ts';
 import { connect } from '../live.ts';
-import { searchConfig } from '../load-config.ts';
-import { readNodeWord } from '../targets.ts';
+import { loadOrDiscoverConfig } from '../load-config.ts';
+import { resolveNodeArg } from '../targets.ts';
 import { type CheckResult, type Section, skipped, worstOf } from './check-result.ts';
 import { endpointResult } from './endpoint.ts';
-import { localResults } from './here.ts';
+import { localResults } from './local-host.ts';
 import { loginResults, nameResult } from './login.ts';
 import { blindSpotResults, nodeResults } from './node.ts';
 import { prometheusResults } from './prometheus.ts';
@@ -29,7 +29,7 @@ const ENDPOINTS_AT_ONCE = 6;
 type DoctorContext = {
   readonly config: Config;
   readonly context: CommandContext;
-  readonly links: Links;
+  readonly connections: SshPool;
   readonly prober: Prober;
   readonly endpoints: PQueue;
 };
@@ -41,14 +41,14 @@ const checkEndpoint = async (
   let result = await prober.probe(target, context.stopped);
   // A timeout is retried once, because a single dropped packet is not a fault.
   if (!result.ok && result.failure.kind === 'timeout') result = await prober.probe(target, context.stopped);
-  return endpointResult(target, result, context.clock.now(), judgeOptionsOf(config).certificateWarnMs);
+  return endpointResult(target, result, context.clock.now(), evaluationOptionsOf(config).certificateWarnMs);
 };
 
 const sshResults = async (doctor: DoctorContext, node: ClusterNode): Promise<readonly CheckResult[]> => {
-  const { config, context, links } = doctor;
-  const login = await loginResults(node, config, context, links);
-  const link = links.link(node.name);
-  if (!login.isLoggedIn || link === undefined) {
+  const { config, context, connections } = doctor;
+  const login = await loginResults(node, config, context, connections);
+  const connection = connections.connection(node.name);
+  if (!login.isLoggedIn || connection === undefined) {
     const usesSsh = config.ssh.enabled && node.ssh !== undefined;
     return [
       ...login.findings,
@@ -57,7 +57,7 @@ const sshResults = async (doctor: DoctorContext, node: ClusterNode): Promise<rea
     ];
   }
   const { clock, stopped: signal } = context;
-  return [...login.findings, ...(await nodeResults({ node, link, config, clock, signal }))];
+  return [...login.findings, ...(await nodeResults({ node, connection, config, clock, signal }))];
 };
 
 const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Section> => {
@@ -70,7 +70,7 @@ const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Sect
   // Behind a jump host, ssh may have to carry the checks, too.
   const isOverSsh =
     targets.some(({ via }) => via === 'ssh') ||
-    (node.via === undefined && (await doctor.links.link(node.name)?.isIndirect()) === true);
+    (node.via === undefined && (await doctor.connections.connection(node.name)?.isIndirect()) === true);
   const nameCheck = nameResult(node, context, !isOverSsh);
   const sshChecks = sshResults(doctor, node);
   const [name, login, endpointResults] = await Promise.all([
@@ -86,13 +86,13 @@ const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Sect
   return { title: node.name, findings: [name, ...login, ...endpointResults] };
 };
 
-const flags = { ...onNode, ...nodes, ...json };
+const flags = { ...nodeFilterFlag, ...nodes, ...json };
 
 /** The first section is that of this host. The field `schema` counts breaking changes. */
 const sectionsJson = (cluster: string, sections: readonly Section[]): string => {
   const [localSection, ...nodes] = sections.map(({ title, findings }) => ({
     name: title,
-    findings: findings.map((finding) => pick(finding, 'check', 'state', 'words', 'remedy', 'ms')),
+    findings: findings.map((finding) => pick(finding, 'check', 'state', 'message', 'remedy', 'ms')),
   }));
   return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), here: localSection?.findings ?? [], nodes })}\n`;
 };
@@ -100,24 +100,24 @@ const sectionsJson = (cluster: string, sections: readonly Section[]): string => 
 const EXIT_CODES = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
 
 const doctor = async (context: CommandContext<typeof flags>): Promise<number> => {
-  const config = await searchConfig(context);
+  const config = await loadOrDiscoverConfig(context);
   const { stdout, clock, random, stopped } = context;
-  const requestedNames = context.flags.node?.flatMap((arg) => readNodeWord(arg, config.inventory));
+  const requestedNames = context.flags.node?.flatMap((arg) => resolveNodeArg(arg, config.inventory));
   const selectedNodes = config.inventory.nodes.filter(({ name }) => requestedNames?.includes(name) ?? true);
-  const textFormat = context.flags.json ? undefined : await import('./output.ts');
+  const textFormat = context.flags.json ? undefined : await import('./format.ts');
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const withPasteableRemedy = (result: CheckResult): CheckResult =>
     result.remedy ? { ...result, remedy: withClusterFlags(result.remedy, config.clusterFlags) } : result;
-  const links = connect(config, context, requestedNames);
+  const connections = connect(config, context, requestedNames);
   const prober = (context.network?.createProber ?? createProber)({
     ...probeOptionsOf(config),
     clock,
     random,
-    link: links.link,
+    connection: connections.connection,
   });
   const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
-  const doctorContext: DoctorContext = { config, context, links, prober, endpoints };
+  const doctorContext: DoctorContext = { config, context, connections, prober, endpoints };
   const nodeSections = selectedNodes.map((node) => queue.add(() => sectionOf(doctorContext, node)));
   try {
     const sections: Section[] = [];
@@ -140,7 +140,7 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   } finally {
     // After a signal the running checks end at once. They must all have ended before the connections are closed.
     await Promise.allSettled(nodeSections);
-    await Promise.all([links.close(), prober.close()]);
+    await Promise.all([connections.close(), prober.close()]);
   }
 };
 

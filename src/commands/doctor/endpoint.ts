@@ -1,10 +1,10 @@
 /** Evaluates the poll of an endpoint: connection, TLS, answer, and how long its certificate is valid. */
 
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { failureReason, readAnswer } from '../../facts/answer.ts';
+import { failureReason, interpretResponse } from '../../facts/health-response.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { DOOR } from '../../model/topology.ts';
+import { ENTRY_POINT_SERVICE } from '../../model/topology.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
 const DAY_MS = 86_400_000;
@@ -60,7 +60,7 @@ export const endpointResult = (
   warnMs: number,
 ): CheckResult => {
   const { spec } = target;
-  const service = target.service === DOOR ? 'entry point' : target.service;
+  const service = target.service === ENTRY_POINT_SERVICE ? 'entry point' : target.service;
   const checkLabel = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
   const ms = result.phases.totalMs;
   if (!result.ok) {
@@ -72,8 +72,8 @@ export const endpointResult = (
   const remainingMs = (result.certificate?.notAfterMs ?? Number.POSITIVE_INFINITY) - nowMs;
   if (remainingMs < warnMs)
     return warning(service, `${checkLabel}${validity}`, 'renew the certificate before it expires', ms);
-  const { reason } = readAnswer(spec, result);
-  if (reason?.kind === 'answer')
+  const { reason } = interpretResponse(spec, result);
+  if (reason?.kind === 'response')
     return warning(service, `${checkLabel}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
   if (spec.anyAuthority && !result.insecure) {

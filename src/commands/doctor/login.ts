@@ -4,12 +4,12 @@ import { isIP } from 'node:net';
 import type { Config } from '../../config/types.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
-import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
+import { type ClusterNode, sshArgumentsText, THIS_HOST } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { Links } from '../../observe/ssh/control.ts';
-import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective.ts';
+import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective-config.ts';
 import type { LoginResult } from '../../observe/ssh/login-test.ts';
+import type { SshPool } from '../../observe/ssh/pool.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import type { CommandContext } from '../command.ts';
 import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts';
@@ -64,9 +64,9 @@ const remedyOf = (
     case 'host-key-changed':
       return `find out why; if the node was rebuilt: ssh-keygen ${fileFlag}-R '${knownHostsName}'`;
     case 'host-key-unknown':
-      return `connect once manually and compare the fingerprint: ssh ${flags}${sshWords(node)}`;
+      return `connect once manually and compare the fingerprint: ssh ${flags}${sshArgumentsText(node)}`;
     case 'auth':
-      return `install your key there: ssh-copy-id ${flags}${sshWords(node)}; or run ssh-add, if your key has a passphrase`;
+      return `install your key there: ssh-copy-id ${flags}${sshArgumentsText(node)}; or run ssh-add, if your key has a passphrase`;
     default:
       return failure.remedy;
   }
@@ -90,7 +90,7 @@ export const loginResults = async (
   node: ClusterNode,
   config: Config,
   context: CommandContext,
-  links: Links,
+  connections: SshPool,
 ): Promise<{ readonly findings: readonly CheckResult[]; readonly isLoggedIn: boolean }> => {
   const { clock, stopped } = context;
   const target = node.ssh;
@@ -106,7 +106,7 @@ export const loginResults = async (
     return { findings: [failed('ssh', effectiveSettings.reason, remedy)], isLoggedIn: false };
   }
   const { ssh } = effectiveSettings;
-  const login = await links.testLogin(node.name, stopped);
+  const login = await connections.testLogin(node.name, stopped);
   const { failure, durationMs } = login;
   const remedy = failure === undefined ? '' : remedyOf(failure, node, ssh, config);
   const hostKey = hostKeyResult(login, remedy);

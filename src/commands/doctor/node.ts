@@ -1,30 +1,36 @@
 /** Checks a node over ssh. It only reads: nothing is changed there. */
 
-import { asksRights } from '../../app/polling.ts';
+import { shouldCheckRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
 import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';
 import { HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import { withChangedFiles } from '../../facts/changed-files.ts';
-import { emptyFacts, observe } from '../../facts/fold-facts.ts';
+import { applyObservations, emptyFacts } from '../../facts/fold-facts.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { isPowerless, isRoot, namedUnits, rightsText, sudoRemedy } from '../../model/actions/permissions.ts';
+import {
+  hasNoRights,
+  isRoot,
+  rightsText,
+  sudoPermittedUnits,
+  sudoRemedy,
+} from '../../model/actions/permissions.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
-import { type ClusterNode, sshWords, THIS_HOST } from '../../model/inventory.ts';
+import { type ClusterNode, sshArgumentsText, THIS_HOST } from '../../model/inventory.ts';
 import type { NodeRights, NodeUnits } from '../../model/observation.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
+import { problemOfCommandEnd } from '../../observe/collect/feed.ts';
+import { shellOn } from '../../observe/collect/shell.ts';
+import { runJournalctl } from '../../observe/journal/journal-query.ts';
+import { journalctl } from '../../observe/journal/journalctl.ts';
 import { createNodeCollector } from '../../observe/poll/node-collector.ts';
-import type { Link } from '../../observe/ssh/types.ts';
+import type { SshConnection } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import { BusClient } from '../../observe/systemd/bus-client.ts';
-import { troubleOf } from '../../observe/systemd/feed.ts';
-import { journalctl } from '../../observe/systemd/journal.ts';
-import { runJournalctl } from '../../observe/systemd/journal-query.ts';
-import { shellOn } from '../../observe/systemd/shell.ts';
 import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts';
-import { unitResults } from './units.ts';
+import { unitResults } from './installed-units.ts';
 
 const QUERY_TIMEOUT_MS = 10_000;
 /** These collectors would only repeat the finding about the journal. */
@@ -32,7 +38,7 @@ const SKIPPED_COLLECTORS = ['logErrors', 'restarts'];
 
 export type NodeAccess = {
   readonly node: ClusterNode;
-  readonly link: Link;
+  readonly connection: SshConnection;
   readonly config: Config;
   readonly clock: Clock;
   readonly signal: AbortSignal;
@@ -46,9 +52,9 @@ const systemdResult = ({ systemdVersion, systemState }: NodeUnits, ms: number): 
 };
 
 /** Compares the node's clock with this host's. `date` gives whole seconds, so the reported offset is a lower bound. */
-const clockResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckResult> => {
+const clockResult = async ({ connection, clock, signal }: NodeAccess): Promise<CheckResult> => {
   const beforeMs = clock.now();
-  const result = await link.run(['date', '+%s'], { timeoutMs: QUERY_TIMEOUT_MS, signal });
+  const result = await connection.run(['date', '+%s'], { timeoutMs: QUERY_TIMEOUT_MS, signal });
   const afterMs = clock.now();
   const seconds = result.ok ? /^(\d{9,11})\s*$/u.exec(result.stdout)?.[1] : undefined;
   if (seconds === undefined) return skipped('clock', 'the node did not report its time');
@@ -73,7 +79,7 @@ const hostResults = ({ hosts }: ClusterFacts): readonly CheckResult[] => {
 
 const reasonToSkipRights = ({ readOnly, ssh }: Config): string => {
   if (readOnly) return 'readOnly is true, so no action can run';
-  return ssh.checkRights ? 'sudo asks for a password (ssh.sudoAsks)' : 'ssh.checkRights is false';
+  return ssh.checkRights ? 'sudo asks for a password (ssh.sudoNeedsPassword)' : 'ssh.checkRights is false';
 };
 
 const rightsResult = (
@@ -82,34 +88,40 @@ const rightsResult = (
   ms: number | undefined,
 ): CheckResult => {
   const { ssh } = config;
-  if (!asksRights(config)) return ok('rights', `not checked: ${reasonToSkipRights(config)}`);
+  if (!shouldCheckRights(config)) return ok('rights', `not checked: ${reasonToSkipRights(config)}`);
   const check = ssh.sudo && !isRoot(rights) ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
-    const sshPrefix = node.ssh === THIS_HOST ? '' : `ssh ${sshWords(node)} `;
+    const sshPrefix = node.ssh === THIS_HOST ? '' : `ssh ${sshArgumentsText(node)} `;
     const remedy = `try it manually: ${sshPrefix}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
     return warning(check, 'the node did not report what the account may do', remedy, ms);
   }
   const summary = rightsText(rights);
   if (summary === '') return ok(check, 'every action is allowed', ms);
   // Rules for named units are the recommended set-up, so they are no reason for a warning.
-  const units = namedUnits(rights);
+  const units = sudoPermittedUnits(rights);
   if (units.length > 0) return ok(check, `actions are allowed only on ${units.join(', ')}`, ms);
   const remedy =
     rights.by === 'sudo' ? sudoRemedy(node.name, rights) : 'set ssh.sudo: true, or see docs/rights.md';
-  return (isPowerless(rights) ? failed : warning)(check, summary, remedy, ms);
+  return (hasNoRights(rights) ? failed : warning)(check, summary, remedy, ms);
 };
 
-const journalResult = async ({ link, config, clock, signal, node }: NodeAccess): Promise<CheckResult> => {
+const journalResult = async ({
+  connection,
+  config,
+  clock,
+  signal,
+  node,
+}: NodeAccess): Promise<CheckResult> => {
   const startedMs = clock.monotonic();
   const argv = journalctl({ units: watchedUnits(config.topology, node).slice(0, 1), lines: 1 });
-  const result = await runJournalctl(shellOn(link), argv, {
+  const result = await runJournalctl(shellOn(connection), argv, {
     sudo: config.ssh.sudo,
     timeoutMs: QUERY_TIMEOUT_MS,
     signal,
   });
   const ms = clock.monotonic() - startedMs;
-  if (!result.trouble) return ok('journal', `can be read${result.usedSudo ? ', with sudo' : ''}`, ms);
-  const { detail, remedy } = result.trouble;
+  if (!result.problem) return ok('journal', `can be read${result.usedSudo ? ', with sudo' : ''}`, ms);
+  const { detail, remedy } = result.problem;
   return warning('journal', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), ms);
 };
 
@@ -117,13 +129,13 @@ const BRIDGE = 'systemd-stdio-bridge';
 const COMMAND_NOT_FOUND = 127;
 
 /** Opens the node's system bus as the console does, and waits until systemd has agreed to send its signals. */
-const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<CheckResult> => {
+const signalsResult = async ({ connection, clock, signal }: NodeAccess): Promise<CheckResult> => {
   const startedMs = clock.monotonic();
   const tookMs = (): number => clock.monotonic() - startedMs;
   const installRemedy = `install ${BRIDGE} (it comes with systemd); until then changes are found by polling`;
   const signalsWarning = (detail: string, remedy: string): CheckResult =>
     warning('signals', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), tookMs());
-  const opened = await link.open([BRIDGE]);
+  const opened = await connection.open([BRIDGE]);
   if (!opened.ok) return signalsWarning(opened.failure.detail, opened.failure.remedy);
   const { command } = opened;
   command.stderr.resume();
@@ -144,7 +156,7 @@ const signalsResult = async ({ link, clock, signal }: NodeAccess): Promise<Check
     });
   });
   const ended = command.ended.then((end) => {
-    const { detail, remedy } = troubleOf(end, BRIDGE, installRemedy);
+    const { detail, remedy } = problemOfCommandEnd(end, BRIDGE, installRemedy);
     return signalsWarning(
       detail,
       end.kind === 'exited' && end.exitCode === COMMAND_NOT_FOUND ? remedy : installRemedy,
@@ -166,18 +178,18 @@ export const blindSpotResults = (
   node: ClusterNode,
   facts = emptyFacts([], [node], 0),
 ): readonly CheckResult[] =>
-  blindSpotsOn({ facts, topology, inventory }, node.name).map(({ words, remedy }) =>
-    warning('blind spot', words, remedy),
+  blindSpotsOn({ facts, topology, inventory }, node.name).map(({ message, remedy }) =>
+    warning('blind spot', message, remedy),
   );
 
 /** Runs the checks one after the other, over one connection. */
 export const nodeResults = async (access: NodeAccess): Promise<readonly CheckResult[]> => {
-  const { link, clock, signal, node, config } = access;
+  const { connection, clock, signal, node, config } = access;
   const startedMs = clock.monotonic();
-  const extraCollectors = asksRights(config) ? ['rights'] : [];
+  const extraCollectors = shouldCheckRights(config) ? ['rights'] : [];
   const nodeCollector = createNodeCollector(
-    { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
-    { also: extraCollectors },
+    { node, connection, clock, topology: config.topology, sudo: config.ssh.sudo },
+    { optInCollectors: extraCollectors },
   );
   const snapshotResult = await nodeCollector.snapshot({
     signal,
@@ -193,17 +205,17 @@ export const nodeResults = async (access: NodeAccess): Promise<readonly CheckRes
   }
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
-  for (const { name, ask } of nodeCollector.collectors.filter(
+  for (const { name, collect } of nodeCollector.collectors.filter(
     (collector) => !SKIPPED_COLLECTORS.includes(collector.name),
   )) {
     const queryStartMs = clock.monotonic();
-    const result = await ask(signal);
+    const result = await collect(signal);
     tookMs.set(name, clock.monotonic() - queryStartMs);
-    if (result !== undefined && result.kind !== 'view') facts = observe(facts, [result]);
+    if (result !== undefined && result.kind !== 'view') facts = applyObservations(facts, [result]);
   }
-  facts = observe(facts, [
-    { kind: 'link', node: node.name, link: link.state() },
-    { kind: 'blindSpots', node: node.name, answer: nodeCollector.blindSpots() },
+  facts = applyObservations(facts, [
+    { kind: 'connection', node: node.name, connection: connection.state() },
+    { kind: 'blindSpots', node: node.name, response: nodeCollector.blindSpots() },
   ]);
   const rights = facts.rights.get(node.name);
   const { units } = withChangedFiles(snapshotResult.snapshot, facts.hosts.get(node.name)?.now);

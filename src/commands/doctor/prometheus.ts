@@ -1,11 +1,11 @@
 /** Checks an existing Prometheus: whether it answers, and which of its series belong to the topology. */
 
 import type { Config } from '../../config/types.ts';
-import { judgeFleet } from '../../diagnose/fleet/judge.ts';
-import type { Fleet } from '../../diagnose/fleet/model.ts';
-import { plural } from '../../model/text/durations.ts';
+import { evaluateFleet } from '../../diagnose/fleet/evaluate-fleet.ts';
+import type { Fleet } from '../../diagnose/fleet/fleet-types.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
-import { namelessQuery, scrapeQuery, strangersQuery } from '../../observe/prometheus/queries.ts';
+import { scrapeQuery, unlabelledNodesQuery, unmatchedProbesQuery } from '../../observe/prometheus/queries.ts';
 import type { CommandContext } from '../command.ts';
 import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
@@ -24,7 +24,7 @@ const scrapeResult = (configuredMs: number, seconds: number): CheckResult => {
   return warning('its scrapes', message, `set prometheus.scrape to ${Math.round(seconds)}s`);
 };
 
-type QueryResponse = Awaited<ReturnType<ReturnType<typeof createPrometheusClient>['ask']>>;
+type QueryResponse = Awaited<ReturnType<ReturnType<typeof createPrometheusClient>['runQuery']>>;
 
 const firstValue = (response: QueryResponse): number | undefined =>
   response.ok ? response.samples[0]?.value : undefined;
@@ -74,11 +74,11 @@ export const prometheusResults = async (
   const client = createPrometheusClient(prometheus);
   try {
     const startedMs = clock.monotonic();
-    const result = await client.look(queryScope);
+    const result = await client.pollFleet(queryScope);
     const tookMs = clock.monotonic() - startedMs;
     if (!result.ok) return [failed('Prometheus', result.problem, result.remedy, tookMs)];
     const { node, group } = prometheus;
-    const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
+    const fleet = evaluateFleet({ topology, labels: { node, group }, results: result.answers });
     const findings: CheckResult[] = [];
     if (fleet.nodes >= RULES_FROM_NODES && !result.isRecorded) {
       const summary = 'without recording rules, each refresh costs Prometheus seconds of CPU time';
@@ -88,9 +88,9 @@ export const prometheusResults = async (
       const rules = result.isRecorded ? ', with recording rules' : '';
       findings.push(ok('Prometheus', `${prometheus.url}${rules}`, tookMs));
     }
-    const unlabelledNodes = await client.ask(namelessQuery(queryScope));
-    const scrapeInterval = await client.ask(scrapeQuery(queryScope));
-    const unmatchedProbes = await client.ask(strangersQuery(queryScope));
+    const unlabelledNodes = await client.runQuery(unlabelledNodesQuery(queryScope));
+    const scrapeInterval = await client.runQuery(scrapeQuery(queryScope));
+    const unmatchedProbes = await client.runQuery(unmatchedProbesQuery(queryScope));
     findings.push(
       nodesResult(fleet, prometheus.job),
       ...nodeLabelResults(unlabelledNodes, node),

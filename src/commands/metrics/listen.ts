@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { hostPort } from '../../model/checks/kinds.ts';
-import { NotA, type ValueType } from '../command-line/flags.ts';
+import { InvalidValue, type ValueType } from '../command-line/flags.ts';
 
 export type ListenAddress = { readonly host: string; readonly port: number };
 
@@ -27,7 +27,7 @@ export const listenAddress: ValueType<ListenAddress> = {
   placeholder: 'HOST:PORT',
   read: (input) =>
     parseListen(input) ??
-    new NotA(
+    new InvalidValue(
       'an address and port',
       'Write it like 127.0.0.1:9808 or [::1]:9808; 0.0.0.0:9808 is open to every host that reaches this one.',
     ),
@@ -40,7 +40,7 @@ export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
 /** Explains why the address cannot be used. `code` is the error code of `server.listen`. */
-export const listenTrouble = (
+export const explainListenError = (
   address: ListenAddress,
   code = 'unknown error',
 ): readonly [message: string, remedy: string] => {

@@ -1,12 +1,12 @@
 /** `plasmatop metrics`: serves what the console sees in Prometheus' text format, until stopped. */
 
-import { USUAL_NAMES } from '../../config/credentials.ts';
+import { DEFAULT_SERIES_NAMES } from '../../config/credentials.ts';
 import { recordingRules } from '../../observe/prometheus/queries.ts';
 import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
 import { untilAborted, withApp } from '../live.ts';
-import { loadConfigFor } from '../load-config.ts';
-import { authority, DEFAULT_LISTEN, isLoopback, listenAddress, listenTrouble } from './listen.ts';
+import { loadConfigWithServices } from '../load-config.ts';
+import { authority, DEFAULT_LISTEN, explainListenError, isLoopback, listenAddress } from './listen.ts';
 import { serveMetrics } from './server.ts';
 
 declare const PLASMATOP_VERSION: string;
@@ -31,16 +31,16 @@ export const command = defineCommand({
     const { clock, stdout, stderr, stopped } = context;
     if (context.flags.rules) {
       const {
-        prometheus = USUAL_NAMES,
+        prometheus = DEFAULT_SERIES_NAMES,
         topology,
         cluster,
-      } = await loadConfigFor({ ...context, takesFleet: true });
+      } = await loadConfigWithServices({ ...context, takesFleet: true });
       stdout.write(recordingRules({ prometheus, topology, cluster }));
       return exitCode.ok;
     }
     const { listen: address = DEFAULT_LISTEN } = context.flags;
     // The command may be started during an outage, and then waits for the nodes.
-    const loaded = await loadConfigFor(context, stopped);
+    const loaded = await loadConfigWithServices(context, stopped);
     // This command runs no action and shows no logs, so it neither asks for rights nor follows a journal.
     const config = { ...loaded, readOnly: true, ssh: { ...loaded.ssh, follow: false } };
     const { topology, inventory } = config;
@@ -53,7 +53,7 @@ export const command = defineCommand({
         contentType: exposition.contentType,
         text: () => exposition.text(app.store.getState()),
       });
-      if (!listening.ok) throw refusal(...listenTrouble(address, listening.code), exitCode.unavailable);
+      if (!listening.ok) throw refusal(...explainListenError(address, listening.code), exitCode.unavailable);
       if (!isLoopback(address.host)) {
         stderr.write('plasmatop: anyone who can reach this address can read the metrics\n');
       }

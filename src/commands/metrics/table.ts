@@ -4,10 +4,10 @@
  */
 
 import type { QuorumFault, Verdict } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { pick } from '../../model/pick.ts';
-import { isRunning } from '../../model/unit.ts';
+import { isRunning } from '../../model/unit-state.ts';
 import type { AppState } from '../../state/state.ts';
 
 type Labels = Readonly<Record<string, string | number>>;
@@ -25,7 +25,7 @@ export type Metric = {
   readonly help: string;
   readonly labels: readonly string[];
   /** The states of a state set, which has one series for each in its last label: 1 for the present one, else 0. */
-  readonly words?: readonly string[];
+  readonly states?: readonly string[];
   /** Reads the series of a gauge. Counters and histograms are fed by exposition.ts instead. */
   readonly collect?: (scrape: Scrape) => readonly Series[];
 };
@@ -58,11 +58,11 @@ const gaugesFor = <Name extends string, Item extends Record<Name, string | numbe
     /** Series that are 1 while something is the case, and otherwise absent. */
     flags: (extraLabels: readonly string[], help: string, labelsOf: (item: Item) => readonly Labels[]) =>
       gauges(extraLabels, help, (item) => labelsOf(item).map((labels) => [labels, 1])),
-    stateSet: (label: string, words: readonly string[], help: string, stateOf: (item: Item) => string) => ({
+    stateSet: (label: string, states: readonly string[], help: string, stateOf: (item: Item) => string) => ({
       ...gauges([label], help, (item) =>
-        words.map((state) => [{ [label]: state }, Number(state === stateOf(item))]),
+        states.map((state) => [{ [label]: state }, Number(state === stateOf(item))]),
       ),
-      words,
+      states,
     }),
   };
 };
@@ -211,7 +211,7 @@ export const METRICS = {
     'state',
     ['none', 'connecting', 'up', 'failed'],
     'State of the ssh connection to a node; none if the configuration disables it',
-    ({ link }) => link.state,
+    ({ connection }) => connection.state,
   ),
   plasmatop_capability_state: capabilities.stateSet(
     'state',
@@ -244,7 +244,7 @@ export const METRICS = {
     'standing',
     ['held', 'lost', 'forming', 'unknown'],
     'State of the quorum of a Raft service',
-    ({ standing }) => standing,
+    ({ status }) => status,
   ),
   plasmatop_quorum_leader_known: quorums.gauge('1 if the leader of a Raft service is known', ({ leader }) =>
     Number(leader !== undefined),

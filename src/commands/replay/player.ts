@@ -3,11 +3,11 @@
  * sequence of moments, each of which is the state of the cluster at one time. To travel is to jump to another moment.
  */
 
-import { actsOf } from '../../history/incident/acts.ts';
-import { isTrouble } from '../../history/incident/troubled-times.ts';
+import { isProblemVerdict } from '../../history/incident/incident-times.ts';
+import { operatorActionsOf } from '../../history/incident/operator-actions.ts';
+import { findIncidentAt } from '../../history/recording/find-incidents.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
-import { troubleAt } from '../../history/recording/troubles.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
 import { pause } from '../../lib/pause.ts';
@@ -16,7 +16,7 @@ import type { ClusterEvent } from '../../model/cluster.ts';
 import { subjectName } from '../../model/finding.ts';
 import { lastTimeOfDay } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
-import type { Destination, EffectHandlers } from '../../state/effects.ts';
+import type { EffectHandlers, TravelDestination } from '../../state/effects.ts';
 import { NOTICE_MS } from '../../state/reduce.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { AppStore } from '../../state/store.ts';
@@ -31,7 +31,7 @@ export type PlayerOptions = {
   readonly clock: Clock;
   readonly speed: number;
   /** Returns to the live view at the end of the recording. Absent in `plasmatop replay`. */
-  readonly toNow?: () => void;
+  readonly returnToLive?: () => void;
 };
 
 /** The result of a jump. After `missing` and `failed`, a notice says why. `busy`: another jump is still running. */
@@ -67,7 +67,7 @@ const firstFailureText = (moment: Moment): string => {
   const wasHealthy = wasEverHealthy(moment);
   const failures = changes
     .filter(({ subject, from = 'unknown', to }) => {
-      return subject.kind !== 'cluster' && (wasHealthy || from !== 'unknown') && isTrouble(to);
+      return subject.kind !== 'cluster' && (wasHealthy || from !== 'unknown') && isProblemVerdict(to);
     })
     .toReversed();
   const isRootCause = (change: ClusterEvent): boolean =>
@@ -82,13 +82,13 @@ const firstFailureText = (moment: Moment): string => {
  * Expires notices by a timer, because time stands still in a paused moment and a notice covers the key hints. Returns a
  * function that stops this.
  */
-export const endNotices = (store: AppStore): (() => void) => {
+export const expireNotices = (store: AppStore): (() => void) => {
   let timer: NodeJS.Timeout | undefined;
   const unsubscribe = store.subscribe(({ ui: { notice } }, previous) => {
     if (notice === previous.ui.notice) return;
     clearTimeout(timer);
     if (notice === undefined) return;
-    timer = setTimeout(() => store.dispatch({ kind: 'notice-over', notice }), NOTICE_MS);
+    timer = setTimeout(() => store.dispatch({ kind: 'notice-expired', notice }), NOTICE_MS);
     // The timer must not keep a closed console alive.
     timer.unref();
   });
@@ -98,7 +98,7 @@ export const endNotices = (store: AppStore): (() => void) => {
   };
 };
 
-export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions) => {
+export const createPlayer = ({ open, store, clock, speed, returnToLive }: PlayerOptions) => {
   let playback = new AbortController();
 
   const showNotice = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
@@ -124,8 +124,8 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
       ? undefined
       : await recording.at(events[0]?.atMs ?? nowMs + UPCOMING_WINDOW_MS);
     const rollouts = last?.rollouts ?? [];
-    const actions = actsOf([], actionsOf(rollouts), rollouts).filter(({ atMs }) => atMs > nowMs);
-    if (!signal.aborted && isPaused()) store.dispatch({ kind: 'later', events, acts: actions });
+    const actions = operatorActionsOf([], actionsOf(rollouts), rollouts).filter(({ atMs }) => atMs > nowMs);
+    if (!signal.aborted && isPaused()) store.dispatch({ kind: 'later', events, operatorActions: actions });
   };
   /** Warns when the wanted time was not recorded, because the last moment before it may be outdated. */
   const warnOfGap = (moment: Moment, wantedMs: number): void => {
@@ -135,7 +135,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     );
     showNotice(`nothing was recorded at ${wantedTime}; this is ${foundTime}`);
   };
-  const isPaused = (): boolean => store.getState().held !== undefined;
+  const isPaused = (): boolean => store.getState().pausedData !== undefined;
 
   /** Resolves when the operator resumes the playback. */
   const untilResumed = (signal: AbortSignal): Promise<void> =>
@@ -177,8 +177,8 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
       last = { recordedMs: moment.nowMs, displayedAtMs };
     }
     if (signal.aborted) return;
-    if (toNow === undefined) showNotice('the recording ends here');
-    else toNow();
+    if (returnToLive === undefined) showNotice('the recording ends here');
+    else returnToLive();
   };
 
   const playFrom = (recording: Recording, from: Moment, startsPaused: boolean): void => {
@@ -192,23 +192,23 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     });
   };
 
-  const destinationMs = async (recording: Recording, to: Destination): Promise<number | undefined> => {
-    const { nowMs, held, timeZone } = store.getState();
-    const displayedMs = held?.nowMs ?? nowMs;
-    if (to === 'change-before') return justBefore(await firstTime(recording.changesBack(displayedMs)));
+  const destinationMs = async (recording: Recording, to: TravelDestination): Promise<number | undefined> => {
+    const { nowMs, pausedData, timeZone } = store.getState();
+    const displayedMs = pausedData?.nowMs ?? nowMs;
+    if (to === 'change-before') return justBefore(await firstTime(recording.changesNewestFirst(displayedMs)));
     if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(displayedMs) + 1 }));
     // A replay starts before the incident, so the last incident is used if there is none at the current time.
     if (to === 'beginning')
       return (
-        (await troubleAt(recording, displayedMs)).fromMs ??
-        (await troubleAt(recording, recording.toMs)).fromMs
+        (await findIncidentAt(recording, displayedMs)).fromMs ??
+        (await findIncidentAt(recording, recording.toMs)).fromMs
       );
     if (to === 'now') return recording.toMs;
     if ('beforeMs' in to) return justBefore(to.beforeMs);
     return lastTimeOfDay(to.ofDayMs, recording, timeZone);
   };
 
-  const notFoundText = (recording: Recording, to: Destination): string => {
+  const notFoundText = (recording: Recording, to: TravelDestination): string => {
     if (to === 'change-before') return 'nothing had changed before this';
     if (to === 'change-after') return 'nothing changes after this';
     if (to === 'beginning') return 'nothing was wrong, as far as it was recorded';
@@ -217,7 +217,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
     return `not recorded: the recording covers ${from} to ${until}`;
   };
 
-  const travelIn = async (recording: Recording, to: Destination): Promise<JumpResult> => {
+  const travelIn = async (recording: Recording, to: TravelDestination): Promise<JumpResult> => {
     const atMs = await destinationMs(recording, to);
     const moment = atMs === undefined ? undefined : await recording.at(atMs);
     if (moment === undefined || atMs === undefined) {
@@ -233,7 +233,7 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
   /** Only one jump runs at a time, because a key that is held down would otherwise start many. */
   let isTravelling = false;
   /** Jumps to another moment and pauses there. */
-  const travel = async (to: Destination): Promise<JumpResult> => {
+  const travel = async (to: TravelDestination): Promise<JumpResult> => {
     if (isTravelling) return 'busy';
     isTravelling = true;
     try {
@@ -245,12 +245,12 @@ export const createPlayer = ({ open, store, clock, speed, toNow }: PlayerOptions
       isTravelling = false;
     }
   };
-  const stopNotices = endNotices(store);
+  const stopNotices = expireNotices(store);
   /** Handles the `travel` effect. Unlike `travel` above, it can also return to the live view. */
   const onTravel: EffectHandlers['travel'] = async ({ to }) => {
-    if (to === 'now' && toNow !== undefined) return toNow();
+    if (to === 'now' && returnToLive !== undefined) return returnToLive();
     // Stepping past the last change returns to the live view.
-    if ((await travel(to)) === 'missing' && to === 'change-after') toNow?.();
+    if ((await travel(to)) === 'missing' && to === 'change-after') returnToLive?.();
   };
 
   return {

@@ -5,7 +5,7 @@ import type { Config } from '../../config/types.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import { reasonIn } from '../../lib/error-code.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
-import { file, opening, speed } from '../command-line/flags.ts';
+import { consoleFlags, file, speed } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
@@ -26,7 +26,7 @@ const replayConfig = (localConfig: Config, { topology, inventory }: Moment): Con
 /** A recording from another host needs no configuration here. */
 const loadLocalConfig = (context: CommandContext): Config => {
   const firstAttempt = tryConfig(context);
-  const needsConfig = context.flags.config !== undefined || context.words.length === 0;
+  const needsConfig = context.flags.config !== undefined || context.args.length === 0;
   const loaded =
     firstAttempt.ok || needsConfig
       ? firstAttempt
@@ -74,10 +74,10 @@ export const replay = async (
 };
 
 export const command = defineCommand({
-  words: { usage: '[FILE|DIRECTORY]', type: file },
+  args: { usage: '[FILE|DIRECTORY]', type: file },
   flags: {
     speed: { type: speed, help: 'playback speed (default 1)' },
-    ...opening,
+    ...consoleFlags,
   },
   without: ['topology', 'read-only'],
   examples: [
@@ -87,7 +87,7 @@ export const command = defineCommand({
   run: async (context) => {
     const { speed = 1 } = context.flags;
     const localConfig = loadLocalConfig(context);
-    const path = resolve(context.cwd, context.words[0] ?? localConfig.record.directory);
+    const path = resolve(context.cwd, context.args[0] ?? localConfig.record.directory);
     return replay(localConfig, context, { path, speed });
   },
 });

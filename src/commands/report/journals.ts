@@ -1,19 +1,19 @@
 /** Connects to the nodes for the report, and reads what no recording has: their journals and their sudo logs. */
 
-import type { AuditEntry } from '../../act/audit/model.ts';
-import { manualActs } from '../../act/audit/recent.ts';
+import { manualSudoCommands } from '../../act/audit/recent-actions.ts';
+import type { AuditEntry } from '../../act/audit/records.ts';
 import type { Config } from '../../config/types.ts';
-import { type Act, asActs } from '../../history/incident/acts.ts';
 import { actionWindow, type Incident } from '../../history/incident/incident.ts';
+import { type OperatorAction, sudoCommandsAsActions } from '../../history/incident/operator-actions.ts';
 import { unitEvents } from '../../history/journals/unit-events.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { topologyAt } from '../../model/topology/shared-unit-names.ts';
+import type { ViewData } from '../../observe/collect/collector.ts';
 import { nodeCollectors } from '../../observe/poll/node-collector.ts';
-import type { ViewData } from '../../observe/systemd/collector.ts';
-import type { Unrecorded } from '../../views/report/report.ts';
+import type { JournalHistory } from '../../views/report/report.ts';
 import type { CommandContext } from '../command.ts';
-import { firstDataMs, openLinks } from '../live.ts';
+import { firstDataMs, openConnections } from '../live.ts';
 
 /** Runs one collector on each of the nodes, for the time since `fromMs`. A node that does not answer has no entry. */
 const collectSince = async (
@@ -25,18 +25,22 @@ const collectSince = async (
 ): Promise<ReadonlyMap<NodeName, ViewData>> => {
   const dataByNode = new Map<NodeName, ViewData>();
   if (names.length === 0) return dataByNode;
-  const links = openLinks(config, context);
+  const connections = openConnections(config, context);
   const { clock, stopped: signal } = context;
-  const reads = nodeCollectors(config, links?.link, { clock, isOnce: true, also: [collector] })
+  const reads = nodeCollectors(config, connections?.connection, {
+    clock,
+    isOnce: true,
+    optInCollectors: [collector],
+  })
     .filter(({ node }) => names.includes(node.name))
     .map(async ({ node, snapshot, collectors }) => {
       // The snapshot shows whether the node's clock is right.
       if (!(await snapshot({ timeoutMs: firstDataMs(config), signal })).ok) return;
       const request = { withinMs: clock.now() - fromMs };
-      const result = await collectors.find(({ name }) => name === collector)?.ask(signal, request);
+      const result = await collectors.find(({ name }) => name === collector)?.collect(signal, request);
       if (result?.kind === 'view') dataByNode.set(node.name, result.data);
     });
-  await Promise.all(reads).finally(() => links?.close());
+  await Promise.all(reads).finally(() => connections?.close());
   return dataByNode;
 };
 
@@ -48,7 +52,7 @@ export const readUnrecorded = async (
   fromMs: number,
   recording: Recording | undefined,
   context: CommandContext,
-): Promise<Unrecorded> => {
+): Promise<JournalHistory> => {
   const { nodes } = config.inventory;
   const isRecorded = (atMs: number): boolean => recording?.covers(atMs) === true;
   const minuteCount = Math.floor((context.clock.now() - fromMs) / MINUTE_MS);
@@ -70,15 +74,15 @@ export const readUnrecorded = async (
 };
 
 /** Reads the commands that people ran with sudo on the nodes with a fault. Commands from the audit log are omitted. */
-export const readManualActs = async (
+export const readManualActions = async (
   config: Config,
   incidents: readonly Incident[],
   audit: readonly AuditEntry[],
   context: CommandContext,
-): Promise<readonly Act[]> => {
+): Promise<readonly OperatorAction[]> => {
   const names = incidents.flatMap(({ faults }) => faults.flatMap(({ nodes }) => nodes));
   const fromMs = Math.min(...incidents.map((incident) => actionWindow(incident).fromMs));
   const dataByNode = await collectSince(config, names, 'sudo-log', fromMs, context);
-  const commands = config.inventory.nodes.flatMap(({ name }) => dataByNode.get(name)?.sudoActs ?? []);
-  return asActs(manualActs(commands, audit), (node) => topologyAt(config, node));
+  const commands = config.inventory.nodes.flatMap(({ name }) => dataByNode.get(name)?.sudoActions ?? []);
+  return sudoCommandsAsActions(manualSudoCommands(commands, audit), (node) => topologyAt(config, node));
 };

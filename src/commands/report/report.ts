@@ -5,26 +5,31 @@
 
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { type AuditEntry, isOfCluster } from '../../act/audit/model.ts';
-import { readWholeAudit } from '../../act/audit-file/read.ts';
+import { type AuditEntry, isOfCluster } from '../../act/audit/records.ts';
+import { readFullAudit } from '../../act/audit-file/read.ts';
 import type { Config } from '../../config/types.ts';
-import { chainOf } from '../../diagnose/clues/evidence.ts';
-import { type Act, actsOf, uniqueActs } from '../../history/incident/acts.ts';
+import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { faultFindings, SPREAD_MS } from '../../history/incident/findings.ts';
-import { createIncident, type Incident, withActs } from '../../history/incident/incident.ts';
+import { createIncident, type Incident, withOperatorActions } from '../../history/incident/incident.ts';
+import {
+  type OperatorAction,
+  operatorActionsOf,
+  uniqueOperatorActions,
+} from '../../history/incident/operator-actions.ts';
+import { findIncidents } from '../../history/recording/find-incidents.ts';
 import { openRecording, type Recording } from '../../history/recording/reader.ts';
-import { troublesIn } from '../../history/recording/troubles.ts';
 import { localZone } from '../../lib/clock.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { actionsOf } from '../../model/actions/rollouts.ts';
-import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
 import type { IncidentReport } from '../../views/report/incident-sections.ts';
 import { reportBlocks } from '../../views/report/report.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
-import { file, nodes, TIMES, time } from '../command-line/flags.ts';
+import { file, nodes, TIME_FORMATS_HELP, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
-import { readManualActs, readUnrecorded } from './journals.ts';
+import { readManualActions, readUnrecorded } from './journals.ts';
 
 /** This much of the recording is read after an incident, because a reboot shows only when ssh has reconnected. */
 const READ_AFTER_INCIDENT_MS = 30_000;
@@ -37,16 +42,16 @@ const DAY_MS = 86_400_000;
  * them.
  */
 const readIncidents = async (recording: Recording, sinceMs: number) => {
-  const periods = (await troublesIn(recording)).filter(({ toMs = Infinity }) => toMs >= sinceMs);
+  const periods = (await findIncidents(recording)).filter(({ toMs = Infinity }) => toMs >= sinceMs);
   const incidents: Incident[] = [];
-  let actions: readonly Act[] = [];
+  let actions: readonly OperatorAction[] = [];
   for (const [index, { fromMs, toMs = recording.toMs }] of periods.entries()) {
     const { add, finish } = createIncident();
     const nextMs = periods[index + 1]?.fromMs ?? Infinity;
     const range = { fromMs: fromMs - SPREAD_MS, toMs: Math.min(toMs + READ_AFTER_INCIDENT_MS, nextMs - 1) };
     for await (const { cluster, rollouts } of recording.moments(range)) {
       add(cluster);
-      actions = uniqueActs([...actions, ...actsOf([], actionsOf(rollouts), rollouts)]);
+      actions = uniqueOperatorActions([...actions, ...operatorActionsOf([], actionsOf(rollouts), rollouts)]);
     }
     const incident = finish();
     if (incident !== undefined) incidents.push(incident);
@@ -67,7 +72,7 @@ const illustrate = async (incident: Incident, recording: Recording): Promise<Inc
   const finding = cluster && faultFindings(cluster)[0];
   return {
     incident,
-    evidence: finding ? chainOf(cluster, finding) : [],
+    evidence: finding ? evidenceChainOf(cluster, finding) : [],
     screens: [
       ...(worst.fromMs - fromMs < SPREAD_MS ? [] : await pictureAt(fromMs, 'at the start')),
       ...(await pictureAt(worstMs, 'at the worst moment')),
@@ -81,7 +86,7 @@ const readAudit = async (path: string, recording: Recording): Promise<readonly A
   const { inventory } = (await recording.at(recording.toMs)) ?? {};
   if (inventory === undefined) return [];
   try {
-    return (await readWholeAudit(path)).entries.filter((entry) => isOfCluster(entry, inventory));
+    return (await readFullAudit(path)).entries.filter((entry) => isOfCluster(entry, inventory));
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return [];
     throw error;
@@ -132,7 +137,7 @@ type Sources = {
 /** Opens the recording, and reads the journals. Throws a `Refusal` if neither is available. */
 const openSources = async (sinceMs: number, context: CommandContext): Promise<Sources> => {
   const { clock, cwd } = context;
-  const [namedPath] = context.words;
+  const [namedPath] = context.args;
   // A named recording may come from another host, so it needs no configuration, and no node is contacted for it.
   const loaded = tryConfig(context);
   if (!loaded.ok && namedPath === undefined) throw wrongConfig(loaded.problems);
@@ -163,10 +168,15 @@ const incidentReports = async (
   if (recording === undefined) return [];
   const { incidents, actions: recordedActions } = await readIncidents(recording, sinceMs);
   const audit = config ? await readAudit(config.audit.file, recording) : [];
-  const manualActions = liveConfig ? await readManualActs(liveConfig, incidents, audit, context) : [];
-  const actions = uniqueActs([...recordedActions, ...actsOf(audit, [], []), ...manualActions]);
+  const manualActions = liveConfig ? await readManualActions(liveConfig, incidents, audit, context) : [];
+  const actions = uniqueOperatorActions([
+    ...recordedActions,
+    ...operatorActionsOf(audit, [], []),
+    ...manualActions,
+  ]);
   const reports: IncidentReport[] = [];
-  for (const incident of incidents) reports.push(await illustrate(withActs(incident, actions), recording));
+  for (const incident of incidents)
+    reports.push(await illustrate(withOperatorActions(incident, actions), recording));
   for (const problem of recording.problems) context.stderr.write(`plasmatop: ${problem}\n`);
   return reports;
 };
@@ -199,9 +209,9 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
 };
 
 export const command = defineCommand({
-  words: { usage: '[FILE]', type: file },
+  args: { usage: '[FILE]', type: file },
   flags,
-  sections: [TIMES],
+  sections: [TIME_FORMATS_HELP],
   examples: [
     ['plasmatop report --since 3h', 'as Markdown, to read or to copy'],
     ['plasmatop report --out incident.html', 'as a page with pictures of the screen'],

@@ -1,14 +1,14 @@
 /** Restores the state of the console from a recorded moment, and draws it as a picture for the report. */
 
 import type { Moment } from '../../history/recording/moment.ts';
-import { pick } from '../../model/pick.ts';
+import { pick } from '../../model/collections.ts';
 import { BINDINGS } from '../../state/keys/bindings.ts';
 import type { KeyMap } from '../../state/state.ts';
 import { initialState } from '../../state/store.ts';
-import { NARROW, type Screen, WIDE } from '../../views/report/document.ts';
+import { PAGE_PICTURE_COLUMNS, PHONE_PICTURE_COLUMNS, type Screen } from '../../views/report/document.ts';
 import { pictureOf } from '../../views/report/picture.tsx';
-import { sayHeadline } from '../../views/screen-reader/announce.ts';
-import { sayRows } from '../../views/screen-reader/say-view.tsx';
+import { describeHeadline } from '../../views/screen-reader/announce.ts';
+import { describeRows } from '../../views/screen-reader/describe-view.tsx';
 
 /** Key hints are hidden, because they are useless in a picture. */
 const NO_KEYS: KeyMap = new Map(BINDINGS.map(({ command }) => [command, []]));
@@ -27,8 +27,8 @@ export const screenOf = (moment: RecordedState): Screen => {
   });
   const state = { ...blank, facts, cluster, events };
   return {
-    lines: pictureOf(state, WIDE),
-    narrow: pictureOf(state, NARROW),
-    spoken: [...sayHeadline(state), ...sayRows(state)],
+    lines: pictureOf(state, PAGE_PICTURE_COLUMNS),
+    narrow: pictureOf(state, PHONE_PICTURE_COLUMNS),
+    spoken: [...describeHeadline(state), ...describeRows(state)],
   };
 };

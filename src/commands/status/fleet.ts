@@ -1,15 +1,15 @@
 /** `plasmatop status` for a cluster whose nodes only Prometheus knows. */
 
 import type { Config } from '../../config/types.ts';
-import { judgeFleet } from '../../diagnose/fleet/judge.ts';
-import type { Fleet, Tally } from '../../diagnose/fleet/model.ts';
-import { pick } from '../../model/pick.ts';
+import { evaluateFleet } from '../../diagnose/fleet/evaluate-fleet.ts';
+import type { Fleet, Tally } from '../../diagnose/fleet/fleet-types.ts';
+import { pick } from '../../model/collections.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import { fleetRows } from '../../state/tree/fleet-rows.ts';
 import { type CommandContext, exitCode, refusal } from '../command.ts';
-import { section, VERDICT_EXITS } from './output.ts';
+import { section, VERDICT_EXITS } from './text.ts';
 
 /** The text lists at most this many nodes, and counts the rest. */
 const MAX_LISTED_NODES = 50;
@@ -21,7 +21,7 @@ const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
   );
   const nodes = rows
     .slice(0, MAX_LISTED_NODES)
-    .map(({ node, group, words }) => [`  ${node}`, group || '-', words]);
+    .map(({ node, group, message }) => [`  ${node}`, group || '-', message]);
   return [
     `${cluster}: ${fleet.sentence}`,
     ...(fleet.users === undefined ? [] : [`  users  ${fleet.users}`]),
@@ -64,11 +64,11 @@ export const fleetStatus = async (
 ): Promise<number> => {
   const { topology, cluster } = config;
   const client = createPrometheusClient(prometheus);
-  const result = await client.look({ prometheus, topology, cluster });
+  const result = await client.pollFleet({ prometheus, topology, cluster });
   await client.close();
   if (!result.ok) throw refusal(result.problem, result.remedy, exitCode.unknown);
   const { node, group } = prometheus;
-  const fleet = judgeFleet({ topology, labels: { node, group }, answers: result.answers });
+  const fleet = evaluateFleet({ topology, labels: { node, group }, results: result.answers });
   const isJson = context.flags.json;
   context.stdout.write(isJson ? fleetJson(fleet, cluster, result.ageMs) : fleetText(fleet, config));
   return VERDICT_EXITS[fleet.verdict];

@@ -3,7 +3,7 @@
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { listBlindSpots } from '../../diagnose/blind-spots.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
-import { chainOf } from '../../diagnose/clues/evidence.ts';
+import { evidenceChainOf } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import { causeText, evidenceName } from '../../diagnose/reasons/cause-text.ts';
@@ -18,23 +18,23 @@ import type {
   QuorumState,
   ServiceState,
 } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
 import { causeOf, checkRouteOf } from '../../model/lookup.ts';
-import { activeMaintenance } from '../../model/maintenance.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
+import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { pick } from '../../model/pick.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
   ...pick(capability, 'id', 'title', 'state', 'because'),
-  causes: capability.causes.map((cause) => pick(cause, 'service', 'words', 'risk')),
+  causes: capability.causes.map((cause) => pick(cause, 'service', 'message', 'risk')),
   mitigation: capability.mitigation,
 });
 
 const pathJson = (cluster: Cluster) => {
   const path = requestPath(cluster);
   return {
-    ...pick(path, 'state', 'sentence', 'diesAt', 'behind', 'meanwhile'),
+    ...pick(path, 'state', 'sentence', 'failsAt', 'workingDownstream', 'fallbacks'),
     hops: path.hops.map((hopState) => ({
       ...pick(hopState.hop, 'from', 'to', 'kind', 'label'),
       ...pick(hopState, 'state', 'why', 'reached'),
@@ -48,14 +48,25 @@ const causeJson = (cause: Finding, cluster: Cluster) => ({
   why: causeText(cause),
   grade: gradeOf(cause),
   clues: cluesOf(cause, cluster),
-  chain: chainOf(cluster, cause).map((step) => ({
+  chain: evidenceChainOf(cluster, cause).map((step) => ({
     subject: evidenceName(step),
-    evidence: step.words,
+    evidence: step.message,
     basis: step.basis,
   })),
   causedBy: cause.causedBy.map(({ id }) => id),
   suspects: cause.suspects,
-  ...pick(cause, 'log', 'obstacle', 'sinceMs', 'isOlder', 'changed', 'shared', 'rhythm', 'after', 'explains'),
+  ...pick(
+    cause,
+    'log',
+    'obstacle',
+    'sinceMs',
+    'predatesConsole',
+    'changeInterval',
+    'sharedTag',
+    'recurrence',
+    'recoveringAfter',
+    'explains',
+  ),
   inMaintenance: cause.inMaintenance,
 });
 
@@ -65,7 +76,7 @@ export const maintenanceJson = (maintenance: Maintenance) => ({
 });
 
 const stepJson = (step: NextStep, { options }: Cluster) => ({
-  ...pick(step, 'id', 'cause', 'action', 'words', 'why', 'lastResort', 'nodes', 'expectedMs', 'regains'),
+  ...pick(step, 'id', 'cause', 'action', 'message', 'why', 'lastResort', 'nodes', 'expectedMs', 'regains'),
   command: step.action && actionCommand(step.action, options.clusterFlags),
 });
 
@@ -78,7 +89,7 @@ const quorumJson = (quorum: QuorumState) => ({
     'expected',
     'needed',
     'votes',
-    'standing',
+    'status',
     'everHeld',
     'leader',
   ),
@@ -94,7 +105,7 @@ const serviceJson = (service: ServiceState) => ({
     'verdict',
     'blockedBy',
     'partlyBlockedBy',
-    'lacks',
+    'missingDependency',
     'recovers',
     'instances',
     'sinceMs',
@@ -112,7 +123,7 @@ const unitJson = (unit: UnitFacts) => ({
 });
 
 const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
-  ...pick(instance, 'id', 'service', 'node', 'verdict', 'word'),
+  ...pick(instance, 'id', 'service', 'node', 'verdict', 'label'),
   reason: reasonText(instance.reason),
   ...pick(instance, 'blockedBy', 'left', 'unmet', 'split'),
   because: causeOf(cluster, instance)?.id,
@@ -129,7 +140,17 @@ const nodeJson = (node: NodeState, cluster: Cluster) => {
   const { facts } = cluster;
   const host = facts.hosts.get(node.name)?.now;
   return {
-    ...pick(node, 'name', 'verdict', 'reachable', 'sinceMs', 'overdue', 'link', 'hostFaults', 'failedUnits'),
+    ...pick(
+      node,
+      'name',
+      'verdict',
+      'reachable',
+      'sinceMs',
+      'overdue',
+      'connection',
+      'hostFaults',
+      'failedUnits',
+    ),
     reason: reasonText(node.reason),
     steps: node.steps.map((step) => ({
       ...pick(step, 'name', 'unit', 'service', 'state', 'by', 'sinceMs'),
@@ -158,10 +179,10 @@ export const statusJson = (cluster: Cluster): string => {
     headline: pick(
       headline,
       'verdict',
-      'here',
+      'localProblem',
       'sentence',
       'users',
-      'depth',
+      'evidenceLimits',
       'cause',
       'causeLabel',
       'isUnexplained',

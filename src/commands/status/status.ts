@@ -1,17 +1,17 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
-import { type OnceOptions, pollOnce } from '../../app/poll-once.ts';
+import { type PollOnceOptions, pollOnce } from '../../app/poll-once.ts';
 import type { Config } from '../../config/types.ts';
-import type { Discovered } from '../../discovery/describe.ts';
+import type { DiscoveredTopology } from '../../discovery/to-topology.ts';
 import { localZone } from '../../lib/clock.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Links } from '../../observe/ssh/control.ts';
+import type { SshPool } from '../../observe/ssh/pool.ts';
 import { type CommandContext, defineCommand } from '../command.ts';
-import { json, nodes, nodeWords } from '../command-line/flags.ts';
-import { openLinks } from '../live.ts';
+import { json, nodeArguments, nodes } from '../command-line/flags.ts';
+import { openConnections } from '../live.ts';
 import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
-import { statusText, VERDICT_EXITS } from './output.ts';
+import { statusText, VERDICT_EXITS } from './text.ts';
 
 /**
  * Discovers and polls nodes that have no topology. Dependencies take longest to discover and matter only during a
@@ -19,27 +19,27 @@ import { statusText, VERDICT_EXITS } from './output.ts';
  */
 const discoverAndPoll = async (
   fileConfig: Config,
-  links: Links | undefined,
+  connections: SshPool | undefined,
   context: CommandContext,
-  poll: (config: Config, options?: Partial<OnceOptions>) => Promise<Cluster>,
+  poll: (config: Config, options?: Partial<PollOnceOptions>) => Promise<Cluster>,
 ): Promise<Cluster> => {
-  const { search } = await import('../discover/find-services.ts');
+  const { discoverQuickly } = await import('../discover/find-services.ts');
   let earlyResult: Cluster | undefined;
-  const isHealthy = async (discovered: Discovered): Promise<boolean> => {
+  const isHealthy = async (discovered: DiscoveredTopology): Promise<boolean> => {
     const problemController = new AbortController();
     const stopped = AbortSignal.any([context.stopped, problemController.signal]);
     const onProblem = () => problemController.abort();
-    const cluster = await poll(readConfig(context, discovered), { stopped, onTrouble: onProblem });
+    const cluster = await poll(readConfig(context, discovered), { stopped, onProblem });
     if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0)
       earlyResult = cluster;
     return earlyResult !== undefined;
   };
-  const discovered = await search(fileConfig, links, context, isHealthy);
+  const discovered = await discoverQuickly(fileConfig, connections, context, isHealthy);
   return earlyResult ?? poll(readConfig(context, discovered));
 };
 
 export const command = defineCommand({
-  words: nodeWords,
+  args: nodeArguments,
   flags: { ...nodes, ...json },
   examples: [
     ['plasmatop status', 'summary, services, causes and next steps'],
@@ -57,22 +57,22 @@ export const command = defineCommand({
     if (fileConfig.isFleet && fileConfig.prometheus !== undefined)
       return (await import('./fleet.ts')).fleetStatus(fileConfig, fileConfig.prometheus, context);
     // The search and the poll share one login.
-    const links = openLinks(fileConfig, context);
+    const connections = openConnections(fileConfig, context);
     try {
       const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
-      const poll = (config: Config, options?: Partial<OnceOptions>) =>
-        pollOnce(config, links, { ...context, onFault, ...options });
+      const poll = (config: Config, options?: Partial<PollOnceOptions>) =>
+        pollOnce(config, connections, { ...context, onFault, ...options });
       // The rest of the program loads while ssh logs in.
-      void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
+      void connections?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
       const cluster = fileConfig.needsDiscovery
-        ? await discoverAndPoll(fileConfig, links, context, poll)
+        ? await discoverAndPoll(fileConfig, connections, context, poll)
         : await poll(fileConfig);
       context.stdout.write(
         context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
       );
       return VERDICT_EXITS[cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict];
     } finally {
-      await links?.close();
+      await connections?.close();
     }
   },
 });

@@ -3,20 +3,21 @@
  * reached when all conditions are met. docs/scripts.md lists the states, which are part of the JSON output. Pure.
  */
 
+import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
-import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cluster, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import { hasRecurringCause } from '../../model/finding.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { nodeByName, sshFailureOf, unitOn } from '../../model/lookup.ts';
-import { pick } from '../../model/pick.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
-import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
+import { formatAge, formatTook } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { isStopping } from '../../model/unit.ts';
+import { isStopping } from '../../model/unit-state.ts';
 import { currentSnapshot, failureKindOf, withLog } from './failure.ts';
 import { isWholeBoot, type WaitGoal } from './goal.ts';
 
@@ -27,7 +28,7 @@ type NodeContact = 'unseen' | 'seen' | 'lost' | 'reachable' | 'unreachable';
  * instance is healthy, but is being stopped, has failed its last check, or has a recurring fault.
  */
 export type ConditionState =
-  BootState | Verdict | QuorumState['standing'] | NodeContact | 'failing' | 'absent' | 'settling';
+  BootState | Verdict | QuorumState['status'] | NodeContact | 'failing' | 'absent' | 'settling';
 
 /** The fields up to `expectedMs` appear in the JSON output under these names. */
 export type Condition = {
@@ -38,7 +39,7 @@ export type Condition = {
   readonly unit?: UnitName;
   readonly state: ConditionState;
   /** Details for people, such as "0:07 of 0:15" or "exit 1, 2 restarts"; may be empty. */
-  readonly words: string;
+  readonly message: string;
   readonly elapsedMs?: number;
   readonly expectedMs?: number;
   readonly isMet: boolean;
@@ -58,7 +59,7 @@ const unitCondition = (cluster: Cluster, node: NodeName, entry: BootEntry): Cond
     node,
     ...pick(entry, 'name', 'unit', 'elapsedMs', 'expectedMs'),
     state: willRetry ? 'failing' : state,
-    words:
+    message:
       isBootDone && endMs !== undefined
         ? `after ${formatTook(endMs)}`
         : withLog(detail, entryLog(cluster, node, entry)),
@@ -69,17 +70,18 @@ const unitCondition = (cluster: Cluster, node: NodeName, entry: BootEntry): Cond
 
 /** The condition that the node's systemd can be read. */
 const systemdCondition = (cluster: Cluster, boot: NodeBoot): Condition => {
-  const { node, seen, done, entries, snapshotAgeMs = 0 } = boot;
+  const { node, hasSnapshot, done, entries, snapshotAgeMs = 0 } = boot;
   const base = { what: 'node', node, name: 'node', isMet: false } as const;
   if (currentSnapshot(cluster, node)) {
-    return { ...base, state: 'seen', words: `${done} of ${entries.length} done`, isMet: true };
+    return { ...base, state: 'seen', message: `${done} of ${entries.length} done`, isMet: true };
   }
-  const error = sshFailureOf(cluster.facts.links.get(node))?.detail;
-  if (!seen) return { ...base, state: 'unseen', words: error ?? 'not yet seen', isProvisional: !error };
+  const error = sshFailureOf(cluster.facts.connections.get(node))?.detail;
+  if (!hasSnapshot)
+    return { ...base, state: 'unseen', message: error ?? 'not yet seen', isProvisional: !error };
   return {
     ...base,
     state: 'lost',
-    words: `last seen ${formatAge(snapshotAgeMs)} ago${error ? `: ${error}` : ''}`,
+    message: `last seen ${formatAge(snapshotAgeMs)} ago${error ? `: ${error}` : ''}`,
   };
 };
 
@@ -93,7 +95,7 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
   const absentCondition = {
     what: 'unit',
     state: isMet ? 'absent' : 'failed',
-    words: 'no such unit',
+    message: 'no such unit',
     isMet,
   } as const;
   return boots.flatMap((boot) => {
@@ -124,7 +126,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     name: service,
     unit,
     state,
-    words: reasonText(reason),
+    message: reasonText(reason),
     // A warning, such as a certificate that expires next week, must not hold up a script.
     isMet: isStable && (verdict === 'ok' || degradedBy === 'warning'),
   };
@@ -134,24 +136,24 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
   nodes.flatMap((node): readonly Condition[] => {
     const { reachable = true, reason } = cluster.nodes.get(node) ?? {};
     const base = { what: 'node', node, name: 'node', isMet: reachable } as const;
-    if (!reachable) return [{ ...base, state: 'unreachable', words: reasonText(reason) }];
+    if (!reachable) return [{ ...base, state: 'unreachable', message: reasonText(reason) }];
     const services = only ? [only.name] : (nodeByName(cluster.inventory, node)?.services ?? []);
     const instances = services.map((service) => instanceCondition(cluster, service, node));
-    return [{ ...base, state: 'reachable', words: '' }, ...instances];
+    return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
 
 /** Met if the quorum is held and its members do not contradict each other. A service without a quorum has no condition. */
 const quorumConditions = ({ name, quorum, verdict, reason }: ServiceState): readonly Condition[] => {
   if (quorum === undefined) return [];
-  const { standing, faults, leader } = quorum;
-  const isHeld = standing === 'held';
+  const { status, faults, leader } = quorum;
+  const isHeld = status === 'held';
   const isDisputed =
     isHeld && faults.some(({ kind }) => kind !== 'beyond-inventory' && kind !== 'leader-elsewhere');
   const noLeaderText = isHeld ? 'leader not seen yet' : 'no leader';
   const leaderText = leader ? `leader ${leader}` : noLeaderText;
-  const words = `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${isDisputed ? reasonText(reason) : leaderText}`;
+  const message = `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${isDisputed ? reasonText(reason) : leaderText}`;
   return [
-    { what: 'quorum', name, state: isDisputed ? verdict : standing, words, isMet: isHeld && !isDisputed },
+    { what: 'quorum', name, state: isDisputed ? verdict : status, message, isMet: isHeld && !isDisputed },
   ];
 };
 
@@ -164,7 +166,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
     what: 'cluster',
     name: 'cluster',
     state: verdict,
-    words: headline.sentence,
+    message: headline.sentence,
   } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
@@ -199,7 +201,7 @@ export const unmetOf = (conditions: readonly Condition[]): readonly Condition[] 
   );
 
 /** The unit or service that an unmet condition waits for. */
-export type Blocker = Pick<Condition, 'node' | 'name' | 'words'>;
+export type Blocker = Pick<Condition, 'node' | 'name' | 'message'>;
 
 /** Returns the blocker of the whole boot, or else of the first unmet condition that has one. */
 export const blockerOf = (
@@ -221,7 +223,7 @@ export const blockerOf = (
       const state = dependencyNode
         ? cluster.instances.get(instanceId(service, dependencyNode))
         : cluster.services.get(service);
-      return { node: dependencyNode, name: service, words: reasonText(state?.reason) };
+      return { node: dependencyNode, name: service, message: reasonText(state?.reason) };
     }
     const awaitedName = entryOn(node, (entry) => entry.unit === unit)?.waitsFor;
     if (awaitedName !== undefined) return entryOn(node, (entry) => entry.name === awaitedName);

@@ -5,16 +5,16 @@
 
 import { failureOf } from '../../diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { failedText } from '../../diagnose/reasons/units.ts';
+import { failedText } from '../../diagnose/reasons/unit-reasons.ts';
 import { messageOn } from '../../logs/deciding-line.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import { CALM_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
-import { closure, ownerOfUnit, requirementsOf, stepByName } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
+import { ownerOfUnit, requirementsOf, stepByName, transitiveClosure } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
   hasFailed,
@@ -26,16 +26,16 @@ import {
   mayChange,
   skippedBy,
   unitIn,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import type { WaitGoal } from './goal.ts';
 
 /** A slow node can take several seconds for a snapshot. With a long poll interval, three intervals apply instead. */
-const SNAPSHOT_MAX_AGE_MS = CALM_INTERVAL_MS + 10_000;
+const SNAPSHOT_MAX_AGE_MS = STABLE_INTERVAL_MS + 10_000;
 
 /** The newest systemd snapshot of a node; undefined if it is too old, or if the connection is lost. */
 export const currentSnapshot = ({ facts, options, atMs }: Cluster, node: NodeName): NodeUnits | undefined => {
   const snapshot = facts.units.get(node);
-  if (snapshot === undefined || sshFailureOf(facts.links.get(node)) !== undefined) return undefined;
+  if (snapshot === undefined || sshFailureOf(facts.connections.get(node)) !== undefined) return undefined;
   const maxAgeMs = Math.max(SNAPSHOT_MAX_AGE_MS, 3 * options.intervalMs) + (options.lag?.slackMs ?? 0);
   return atMs - snapshot.atMs <= maxAgeMs ? snapshot : undefined;
 };
@@ -59,7 +59,7 @@ export type FinalFailure = {
   /** `left-behind`: the unit is stopped after the boot. `skipped`: a condition of the unit is not met. */
   readonly kind: keyof typeof REMEDY_VERBS;
   /** "exit 1, 5 restarts". */
-  readonly words: string;
+  readonly message: string;
 };
 
 /** Classifies a unit that is down and has no pending job or restart. Undefined for all other units. */
@@ -78,7 +78,7 @@ export const withLog = (text: string, log: string | undefined): string =>
 
 const failureText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {
   const by = skippedBy(unit);
-  const obstacle = loadFault(unit)?.words ?? (by && reasonText({ kind: 'skipped', by }));
+  const obstacle = loadFault(unit)?.message ?? (by && reasonText({ kind: 'skipped', by }));
   if (obstacle) return obstacle;
   if (!hasFailed(unit)) return 'down, and nothing will start it';
   return failedText(failureOf(unit, snapshot, nowMs), false) || 'failed';
@@ -90,7 +90,7 @@ const withPredecessors = (
   unit: UnitName,
   predecessors: (unit: UnitName) => readonly UnitName[],
 ): readonly UnitName[] =>
-  closure([unit], (name) =>
+  transitiveClosure([unit], (name) =>
     predecessors(name).filter((predecessor) => ownerOfUnit(topology, predecessor)),
   ).reverse();
 
@@ -133,9 +133,9 @@ const sightingFor = (
     if (kind === 'left-behind' && (goal.source === 'health' || isStartInProgress(topology, name, snapshot)))
       continue;
     const log = kind === 'failed' ? messageOn(cluster, node, name) : undefined;
-    const words = withLog(failureText(unit, snapshot, cluster.atMs), log);
+    const message = withLog(failureText(unit, snapshot, cluster.atMs), log);
     return {
-      failure: { node, unit: name, name: ownerOfUnit(topology, name)?.name ?? name, kind, words },
+      failure: { node, unit: name, name: ownerOfUnit(topology, name)?.name ?? name, kind, message },
       fingerprint: [node, snapshot.bootId, name, kind, unit.stateChangeMs, unit.invocation].join(' '),
       firstSeenMs: Math.max(snapshot.atMs, ...(snapshot.pushedMs?.values() ?? [])),
       snapshotMs: snapshot.atMs,

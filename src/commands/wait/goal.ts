@@ -3,11 +3,11 @@
 import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { isStep } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { exitCode, refusal } from '../command.ts';
-import { hasSsh, placeUnit, readUnitWord, unitWords } from '../targets.ts';
+import { hasSsh, parseUnitArg, selectNodesRunning, serviceAndStepNames } from '../targets.ts';
 
 export type WaitGoal = {
   /** The goal as the output names it: "ready", "chainfire", "flaredb-cluster-join@node03". */
@@ -32,7 +32,7 @@ const parseGoal = (text: string, config: GoalConfig): WaitGoal => {
     const nodes = inventory.nodes.map(({ name }) => name);
     return { title: text, source: text === 'ready' ? 'boot' : 'health', nodes, needsQuorum: true };
   }
-  const { name, node, of: owner } = readUnitWord(text, config);
+  const { name, node, owner } = parseUnitArg(text, config);
   if (name === 'ready' || name === 'healthy') {
     throw refusal(
       `${name} applies to the whole cluster, not to one node`,
@@ -40,13 +40,13 @@ const parseGoal = (text: string, config: GoalConfig): WaitGoal => {
     );
   }
   if (owner === undefined) {
-    const remedy = suggestName(name, ['ready', 'healthy', ...unitWords(topology)]);
+    const remedy = suggestName(name, ['ready', 'healthy', ...serviceAndStepNames(topology)]);
     throw refusal(`no service or step is called "${name}"`, remedy);
   }
   return {
     title: node === undefined ? owner.name : `${owner.name}@${node}`,
     source: isStep(owner) ? 'boot' : 'health',
-    nodes: placeUnit(owner, node === undefined ? [] : [node], inventory),
+    nodes: selectNodesRunning(owner, node === undefined ? [] : [node], inventory),
     only: { name: owner.name, unit: owner.unit },
     needsQuorum: node === undefined && !isStep(owner),
   };

@@ -9,12 +9,12 @@ import type { AppState } from '../../state/state.ts';
 import { type CommandContext, defineCommand, exitCode } from '../command.ts';
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
 import { firstDataMs, isFirstPollComplete, untilState, withApp } from '../live.ts';
-import { searchConfig } from '../load-config.ts';
-import { lineWriter } from '../output.ts';
+import { loadOrDiscoverConfig } from '../load-config.ts';
+import { lineWriter } from '../print.ts';
 import { blockerOf, conditionsOf, unmetOf } from './conditions.ts';
 import { type FinalFailure, findFailure, REMEDY_VERBS } from './failure.ts';
 import { readGoal, type WaitGoal } from './goal.ts';
-import { createChangeFilter, jsonWriter, textWriter, type WaitEnd } from './output.ts';
+import { createChangeFilter, jsonWriter, textWriter, type WaitEnd } from './writers.ts';
 
 /** The command line with which the operator can repair the failed unit, or learn more about it, from this host. */
 const remedyFor = ({ node, unit, kind }: FinalFailure, { topology, inventory, ssh }: Config): string => {
@@ -83,7 +83,7 @@ const waitFor = async (
     return timeoutMs === 0 && isFirstPollComplete(cluster, config.ssh.enabled, reachable);
   };
   // A given timeout is kept exactly. For a single check, the time in which this process was stalled does not count.
-  const timers = timeoutMs === 0 ? clock : { ...clock, afterServed: clock.after };
+  const timers = timeoutMs === 0 ? clock : { ...clock, afterActiveMs: clock.after };
   const pendingResult = untilState(app.store, processState, timeoutMs || firstDataMs(config), {
     clock: timers,
     stopped,
@@ -136,13 +136,13 @@ export const command = defineCommand({
     ['2', 'failed: systemd will not try again'],
     ['78', 'wrong configuration, or no ssh to any node'],
   ],
-  answersByExitCode: true,
+  reportsByExitCode: true,
   run: async (context) => {
     const { stderr, clock, stopped } = context;
     const { for: goalText = 'ready', timeout: timeoutMs = TIMEOUT_MS } = context.flags;
     const startMs = clock.monotonic();
     // Discovery counts towards the timeout, because it waits for nodes that may not be powered on yet.
-    const config = await searchConfig(context, AbortSignal.any([stopped, clock.timeout(timeoutMs)]));
+    const config = await loadOrDiscoverConfig(context, AbortSignal.any([stopped, clock.timeout(timeoutMs)]));
     const discoveryMs = config.needsDiscovery ? clock.monotonic() - startMs : 0;
     const hasDiscoveryFailed = config.needsDiscovery && config.topology.services.length === 0;
     const remainingMs = hasDiscoveryFailed ? 0 : Math.max(0, Math.round(timeoutMs - discoveryMs));

@@ -1,7 +1,7 @@
 /** Provides PlasmaCloud's topology, which is plasmacloud.yaml. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatProblems } from '../../model/problem.ts';
+import { formatProblems } from '../../model/config-problem.ts';
 import type { Topology } from '../../model/topology.ts';
 import { loadTopology } from './load.ts';
 

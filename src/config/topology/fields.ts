@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { DURATION, parseDuration } from '../../model/text/clock-time.ts';
 import { isAddress, isShortName, SHORT_NAME } from './names.ts';
-import { checkedText, withRemedy } from './source.ts';
+import { checkedText, withRemedy } from './parse-yaml.ts';
 
 /** The pattern for editors. It allows surrounding spaces, which the loader trims. */
 const editorPattern = ({ source }: RegExp): string =>
@@ -63,7 +63,7 @@ export const listenSchema = checkedText(
 ).meta({ title: 'address', pattern: '^[A-Za-z0-9_:{][A-Za-z0-9_.:%{}-]*$' });
 
 /** A block that can be shortened to one of its values: `node01` for `{ name: node01 }`. */
-export const orWord = <S extends z.ZodType>(shorthand: string, block: S) =>
+export const withShorthand = <S extends z.ZodType>(shorthand: string, block: S) =>
   z
     .preprocess((input) => (typeof input === 'string' ? { [shorthand]: input } : input), block)
     .meta({ shorthand });

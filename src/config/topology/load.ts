@@ -1,23 +1,23 @@
 /** Reads a topology file: validates it against the schema, fills in derived values, and checks its references. */
-import type { Problem } from '../../model/problem.ts';
+import type { Problem } from '../../model/config-problem.ts';
 import { isDispensable, isFolded } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Level, type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
-import { knownSoftware } from './known.ts';
+import { knownSoftware } from './known-software.ts';
+import { type LoadFailure, loadFailure, parseYaml } from './parse-yaml.ts';
 import { checkReferences } from './references.ts';
-import { topologySchema, type WrittenService, type WrittenTopology } from './schema.ts';
-import { parseYaml, type Refused, refused } from './source.ts';
+import { type ParsedService, type ParsedTopology, topologySchema } from './schema.ts';
 
-const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
+const dependsOn = (service: ParsedService, other: ParsedService): boolean =>
   service.needs.includes(other.name) ||
   service.mayNeed?.includes(other.name) ||
   [...service.requires, ...service.wants].some((unit) => hasUnit(other, unit) && !hasUnit(service, unit));
 
 /** The level of each service: as written, or one above the highest level that it depends on, also by Wants=. */
-const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['name'], number> => {
+const levelsOf = (services: readonly ParsedService[]): ReadonlyMap<Service['name'], number> => {
   const levels = new Map<Service['name'], number>();
-  const visited = new Set<WrittenService>();
-  const levelOf = (service: WrittenService): number => {
+  const visited = new Set<ParsedService>();
+  const levelOf = (service: ParsedService): number => {
     const knownLevel = service.level ?? (service.system ? SYSTEM_LEVEL : levels.get(service.name));
     if (knownLevel !== undefined) return knownLevel;
     visited.add(service);
@@ -32,7 +32,7 @@ const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<Service['nam
   return levels;
 };
 
-export const SYSTEM: Level = {
+export const OPERATING_SYSTEM_LEVEL: Level = {
   number: SYSTEM_LEVEL,
   title: 'Operating system',
   description: 'its own units',
@@ -42,7 +42,7 @@ export const SYSTEM: Level = {
 const unnamedLevel = (number: number): Level => ({ number, title: '', description: '' });
 
 /** Returns the impact that the file states. Without one, dispensable software such as a cache gets its known impact. */
-const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
+const completeImpact = ({ impact, unit }: ParsedService): Service['impact'] => {
   const knownImpact = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
   return isDispensable(knownImpact)
     ? knownImpact.map((row) => ({ ...row, capabilities: [], guess: true }))
@@ -50,7 +50,7 @@ const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => 
 };
 
 /** Adds that a capability is lost if its requests pass through this service, according to the topology's `flow`. */
-const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology): Service['impact'] =>
+const flowImpact = ({ name, impact }: ParsedService, topology: ParsedTopology): Service['impact'] =>
   topology.capabilities
     .filter(({ flow }) => flow && topology.flow.some(({ to }) => to === name))
     .filter(({ id }) => !impact.some((row) => row.severity === 'lost' && row.capabilities.includes(id)))
@@ -63,14 +63,14 @@ const flowImpact = ({ name, impact }: WrittenService, topology: WrittenTopology)
 
 /** Returns the levels that the file describes, and an unnamed one for each other level in use, in order. */
 const completeLevels = (
-  parsedTopology: WrittenTopology,
+  parsedTopology: ParsedTopology,
   services: readonly Service[],
   levelByService: ReadonlyMap<Service['name'], number>,
 ): readonly Level[] => {
   const isDescribed = (number: number): boolean =>
     parsedTopology.levels.some((level) => level.number === number);
   // An explicit level is generated only if the file describes no levels. Otherwise the file must describe it.
-  const mayGenerateLevel = ({ level, system }: WrittenService): boolean =>
+  const mayGenerateLevel = ({ level, system }: ParsedService): boolean =>
     level === undefined ? !system : parsedTopology.levels.length === 0;
   const usedNumbers = new Set(
     parsedTopology.services.filter(mayGenerateLevel).flatMap(({ name }) => levelByService.get(name) ?? []),
@@ -80,11 +80,11 @@ const completeLevels = (
   const needsSystemLevel =
     services.some(isFolded) && !isDescribed(SYSTEM_LEVEL) && !usedNumbers.has(SYSTEM_LEVEL);
   // The operating system's level matters least, so it comes last.
-  return needsSystemLevel ? [...levels, SYSTEM] : levels;
+  return needsSystemLevel ? [...levels, OPERATING_SYSTEM_LEVEL] : levels;
 };
 
 /** Fills in the title, the levels, the impact of losing a cache, and the settings that only `known/` has. */
-const completeTopology = (parsedTopology: WrittenTopology): Topology => {
+const completeTopology = (parsedTopology: ParsedTopology): Topology => {
   const levels = levelsOf(parsedTopology.services);
   const services = parsedTopology.services.map((service) => {
     const software = knownSoftware(service.unit);
@@ -105,7 +105,7 @@ const completeTopology = (parsedTopology: WrittenTopology): Topology => {
   };
 };
 
-export type LoadedTopology = { readonly ok: true; readonly topology: Topology } | Refused;
+export type LoadedTopology = { readonly ok: true; readonly topology: Topology } | LoadFailure;
 
 /** Parses the text of a topology file. `path` only appears in problems; no file is read. Never throws. */
 export const loadTopology = (source: { readonly path?: string; readonly text: string }): LoadedTopology => {
@@ -114,5 +114,5 @@ export const loadTopology = (source: { readonly path?: string; readonly text: st
   const topology = completeTopology(parsed.value);
   const problems: Problem[] = [];
   checkReferences(topology, (...problem) => problems.push(parsed.problemAt(...problem)));
-  return problems.length === 0 ? { ok: true, topology } : refused(problems);
+  return problems.length === 0 ? { ok: true, topology } : loadFailure(problems);
 };

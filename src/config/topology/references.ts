@@ -1,22 +1,22 @@
 /** Checks what a schema cannot express in a topology: unknown references, duplicates, cycles and missing levels. */
 
 import type { BodyField } from '../../model/checks/check-kind.ts';
-import { comparedWith, fieldsOf } from '../../model/checks/kinds.ts';
+import { fieldsOf, referencedFields } from '../../model/checks/kinds.ts';
 import { isStep } from '../../model/topology/graph.ts';
 import {
-  fits,
   hasSeveralUnits,
   hasUnit,
-  isPattern,
+  isUnitGlob,
   isUserUnit,
+  matchesUnitPattern,
   systemdName,
   unitNames,
   unitSet,
 } from '../../model/topology/service-units.ts';
 import type { CheckSpec, Service, Step, Topology, UnitName } from '../../model/topology.ts';
-import { ROLE_WORDS } from '../../model/votes.ts';
+import { RAFT_ROLE_NAMES } from '../../model/votes.ts';
 import { nearestName, suggestName } from './names.ts';
-import type { Path, Report } from './source.ts';
+import type { Path, Report } from './parse-yaml.ts';
 
 /** Units that every systemd has; they may be referenced without being described. */
 const WELL_KNOWN_UNITS = [
@@ -65,7 +65,7 @@ const checkUniqueKey = <Key extends string>(
 };
 
 /** Reports a name that is none of the known ones, and suggests one of them. */
-export const checkAmong = (
+export const reportIfUnknown = (
   noun: string,
   name: string,
   validNames: readonly string[],
@@ -76,7 +76,7 @@ export const checkAmong = (
 };
 
 /** Returns a `Report` that prefixes each path with `start`. */
-export const within =
+export const reportUnder =
   (report: Report, ...start: Path): Report =>
   (path, message, remedy) =>
     report([...start, ...path], message, remedy);
@@ -101,7 +101,7 @@ const checkOwners = (topology: Topology, report: Report): void => {
     const isShared = (claimedName: UnitName, other: UnitName, owner: Unit): boolean =>
       claimedName === other && owner !== unit && !isStep(owner) && !isStep(unit);
     for (const name of unitNames(unit)) {
-      if (isUserUnit(name) && isPattern(name))
+      if (isUserUnit(name) && isUnitGlob(name))
         report(
           [...at, 'unit'],
           `${systemdName(name)} is a pattern`,
@@ -109,7 +109,8 @@ const checkOwners = (topology: Topology, report: Report): void => {
         );
       const other = claims.find(
         (claim) =>
-          !isShared(claim.name, name, claim.owner) && (fits(claim.name, name) || fits(name, claim.name)),
+          !isShared(claim.name, name, claim.owner) &&
+          (matchesUnitPattern(claim.name, name) || matchesUnitPattern(name, claim.name)),
       )?.name;
       const problem = other === name ? 'is listed twice' : `fits ${other}, too`;
       if (other !== undefined)
@@ -142,7 +143,7 @@ const checkCapabilityReferences = (
   for (const key of ['impact', 'mitigations'] as const)
     for (const [row, { capabilities: ids = [] }] of service[key].entries())
       for (const [position, id] of ids.entries())
-        checkAmong('capability', id, capabilities, [key, row, 'capabilities', position], report);
+        reportIfUnknown('capability', id, capabilities, [key, row, 'capabilities', position], report);
 };
 
 const checkServices = (topology: Topology, reportAtRoot: Report): void => {
@@ -150,10 +151,10 @@ const checkServices = (topology: Topology, reportAtRoot: Report): void => {
   const levels = topology.levels.map((level) => level.number);
   const capabilities = topology.capabilities.map((capability) => capability.id);
   const checkServiceName: ServiceNameCheck = (name, path, report) =>
-    checkAmong('service', name, names, path, report);
+    reportIfUnknown('service', name, names, path, report);
 
   for (const [index, service] of topology.services.entries()) {
-    const report = within(reportAtRoot, 'services', index);
+    const report = reportUnder(reportAtRoot, 'services', index);
     const { level } = service;
     if (!levels.includes(level))
       report(
@@ -206,9 +207,9 @@ const checkFields = (
   for (const [checkIndex, fields] of checks.map(fieldsOf).entries()) {
     checkUniqueKey('field', fields, 'name', ['checks', checkIndex, 'fields'], reportAtService);
     for (const [index, field] of fields.entries()) {
-      const report = within(reportAtService, 'checks', checkIndex, 'fields', index);
+      const report = reportUnder(reportAtService, 'checks', checkIndex, 'fields', index);
       if (field.service !== undefined) checkServiceName(field.service, ['service'], report);
-      for (const other of comparedWith(field).filter((one) => !fields.some(({ name }) => name === one)))
+      for (const other of referencedFields(field).filter((one) => !fields.some(({ name }) => name === one)))
         report([], `the check has no field ${other}`, 'add it, with "role: info"');
       if (field.role === 'raft') checkRoles(field, report);
       const missingKey = missingKeyOf(field);
@@ -220,8 +221,8 @@ const checkFields = (
 
 const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
   const checkRole = (roleName: string, ...path: Path): void => {
-    if (!ROLE_WORDS.includes(roleName.toLowerCase()))
-      report(path, `${roleName} is not a Raft role`, `use one of ${ROLE_WORDS.join(', ')}`);
+    if (!RAFT_ROLE_NAMES.includes(roleName.toLowerCase()))
+      report(path, `${roleName} is not a Raft role`, `use one of ${RAFT_ROLE_NAMES.join(', ')}`);
   };
   // `roles` maps the values that the program reports to the standard role names.
   for (const [position, roleName] of oneOf.entries())
@@ -342,5 +343,5 @@ const checkFlow = (topology: Topology, report: Report): void => {
   ];
   for (const [index, hop] of topology.flow.entries())
     for (const end of ['from', 'to'] as const)
-      checkAmong('service', hop[end], validNames, ['flow', index, end], report);
+      reportIfUnknown('service', hop[end], validNames, ['flow', index, end], report);
 };

@@ -9,27 +9,34 @@ import { tryRead } from '../../lib/try-read.ts';
 import type { SettingSchemas } from '../../model/checks/check-kind.ts';
 import {
   CHECK_KINDS,
+  type CheckSettingsInput,
   COMMAND_INTERVAL_MS,
   COMMAND_LIMITS,
   COMMAND_TIMEOUT_MS,
-  kindOf,
+  checkKindOf,
   NO_PORT,
-  type WrittenSettings,
 } from '../../model/checks/kinds.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
 import { isUnitName, UNIT_NAME } from '../../model/topology/unit-name.ts';
 import type { CheckSpec, Service, Step, Topology, UnitDependencies } from '../../model/topology.ts';
-import { DOOR_SCHEDULE } from '../../model/topology.ts';
+import { ENTRY_POINT_SCHEDULE } from '../../model/topology.ts';
 import * as blocks from '../../model/topology-blocks.ts';
-import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
+import {
+  durationSchema,
+  lineSchema,
+  listenSchema,
+  portSchema,
+  shortNameSchema,
+  withShorthand,
+} from './fields.ts';
 import { HOST_NAME, isUnitPattern, isUrlPath, UNIT_PATTERN, URL_PATH } from './names.ts';
-import { checkedText, strict, withRemedy } from './source.ts';
+import { checkedText, strict, withRemedy } from './parse-yaml.ts';
 
 /** The types of a parsed file. load.ts derives the missing levels and the title. */
-export type WrittenService = Omit<Service, 'level'> & { readonly level?: number };
-export type WrittenTopology = Omit<Topology, 'title' | 'services'> & {
+export type ParsedService = Omit<Service, 'level'> & { readonly level?: number };
+export type ParsedTopology = Omit<Topology, 'title' | 'services'> & {
   readonly title?: string;
-  readonly services: readonly WrittenService[];
+  readonly services: readonly ParsedService[];
 };
 
 const unitSchema = checkedText(
@@ -72,7 +79,7 @@ const hasAndChain = (path: string): boolean => {
 const isRegularExpression = (text: string): boolean => tryRead(() => new RegExp(text, 'u')).ok;
 
 /** The validating schemas for single values, from which model/topology-blocks.ts builds its blocks. */
-export const VALUES: blocks.ValueSchemas = {
+export const VALUE_SCHEMAS: blocks.ValueSchemas = {
   text: lineSchema,
   shortName: shortNameSchema,
   unitName: unitSchema,
@@ -88,8 +95,8 @@ export const VALUES: blocks.ValueSchemas = {
 };
 
 /** The schemas from which each kind of check builds its settings. */
-export const SETTINGS: SettingSchemas = {
-  ...VALUES,
+export const SETTING_SCHEMAS: SettingSchemas = {
+  ...VALUE_SCHEMAS,
   urlPath: checkedText(
     isUrlPath,
     'is not a URL path',
@@ -100,7 +107,7 @@ export const SETTINGS: SettingSchemas = {
   regularExpression: lineSchema.refine(isRegularExpression, {
     error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
   }),
-  words: z
+  argv: z
     .array(lineSchema, withRemedy('is not a list of words', 'write it like [scontrol, ping]'))
     .refine(([program = '-']) => /^[^-\s]\S*$/u.test(program), {
       error: withRemedy('does not begin with a program', 'write each word by itself, like [scontrol, ping]'),
@@ -113,7 +120,7 @@ export const SETTINGS: SettingSchemas = {
     z
       .union([itemSchema, z.array(itemSchema).nonempty()], withRemedy(...error))
       .transform((input) => (Array.isArray(input) ? input : [input])),
-  fields: z.array(blocks.fieldBlock(VALUES)).default([]),
+  fields: z.array(blocks.fieldBlock(VALUE_SCHEMAS)).default([]),
 };
 
 const commonCheckKeys = {
@@ -121,7 +128,7 @@ const commonCheckKeys = {
   port: portSchema,
   host: listenSchema.exactOptional(),
   nodes: z.array(lineSchema).min(1).exactOptional(),
-  site: SETTINGS.hostName.exactOptional(),
+  site: SETTING_SCHEMAS.hostName.exactOptional(),
   anyAuthority: flag,
   fall: z.number().int().min(1).max(20).exactOptional(),
   slow: durationSchema.exactOptional(),
@@ -141,13 +148,13 @@ const commandCheckKeys = {
 };
 
 /** A check as a file has it, except that a command has no `port` there. */
-export type WrittenCheck = z.input<z.ZodObject<typeof commonCheckKeys>> & WrittenSettings;
+export type CheckDefinition = z.input<z.ZodObject<typeof commonCheckKeys>> & CheckSettingsInput;
 
 const kindSchemas = CHECK_KINDS.map(({ names: servicesWhere, settings }) =>
   strict({
     kind: z.enum(servicesWhere),
     ...(servicesWhere[0] === 'command' ? commandCheckKeys : commonCheckKeys),
-    ...settings(SETTINGS),
+    ...settings(SETTING_SCHEMAS),
   }),
 );
 type KindSchema = (typeof kindSchemas)[number];
@@ -158,7 +165,7 @@ const rawCheckSchema = z.discriminatedUnion(
   kindSchemas as [KindSchema, ...KindSchema[]],
 ) as z.ZodType<
   CheckSpec & { readonly slow?: number; readonly interval?: number; readonly timeout?: number },
-  WrittenCheck
+  CheckDefinition
 >;
 
 const NEVER_SLOW_MS = 60_000;
@@ -166,7 +173,8 @@ const NEVER_SLOW_MS = 60_000;
 export const checkSchema = rawCheckSchema.transform(({ slow, interval, timeout, ...input }, context) => {
   const check: CheckSpec = slow === undefined ? input : { ...input, slowMs: slow };
   if (check.kind === 'command') {
-    const [intervalMs, timeoutMs] = [interval ?? COMMAND_INTERVAL_MS, timeout ?? COMMAND_TIMEOUT_MS];
+    const intervalMs = interval ?? COMMAND_INTERVAL_MS;
+    const timeoutMs = timeout ?? COMMAND_TIMEOUT_MS;
     const refuse = (message: string, remedy: string): void =>
       context.addIssue({ code: 'custom', message: withRemedy(message, remedy) });
     if (intervalMs < COMMAND_LIMITS.minIntervalMs)
@@ -175,10 +183,10 @@ export const checkSchema = rawCheckSchema.transform(({ slow, interval, timeout, 
     // A command's duration includes the wait for an ssh session, so it is not evaluated unless the file asks for that.
     return { slowMs: NEVER_SLOW_MS, ...check, port: NO_PORT, intervalMs, timeoutMs };
   }
-  const error = kindOf(check).mistake?.(check);
+  const error = checkKindOf(check).validate?.(check);
   if (error !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...error) });
   // A site's front page is a real request, which costs more than a health check and may take longer.
-  return check.site === undefined ? check : { ...DOOR_SCHEDULE, ...check };
+  return check.site === undefined ? check : { ...ENTRY_POINT_SCHEDULE, ...check };
 });
 
 const excerptSchema = z.string().min(1).max(20_000);
@@ -203,7 +211,7 @@ const userUnitFields = ({ unit, after, requires, wants }: Units) => ({
 export const needKeys = { sameNode: flag, guess: flag };
 
 /** `backends`: the dependency concerns only these backends of a load balancer, which is one of the two services. */
-const needSchema = orWord(
+const needSchema = withShorthand(
   'service',
   strict({ service: shortNameSchema, ...needKeys, backends: z.array(lineSchema).nonempty().exactOptional() }),
 );
@@ -214,7 +222,8 @@ const dependencyFields = (
 ): Pick<Service, 'needs' | 'mayNeed' | 'sameNode' | 'backendNeeds'> => {
   const servicesWhere = (predicate: (need: Need) => boolean | undefined) =>
     needs.filter(predicate).map(({ service }) => service);
-  const [mayNeed, sameNode] = [servicesWhere((need) => need.guess), servicesWhere((need) => need.sameNode)];
+  const mayNeed = servicesWhere((need) => need.guess);
+  const sameNode = servicesWhere((need) => need.sameNode);
   const backendNeeds = needs.flatMap(({ service, backends }) => (backends ? { service, backends } : []));
   return {
     needs: servicesWhere((need) => !need.guess),
@@ -228,7 +237,7 @@ const LOG_PATH = /^\/[\w./:@+-]{1,200}(?:\*[\w.:@+-]{0,40})?$/u;
 const notLogPath = withRemedy('is not the path of a log', 'write it like /srv/shop/log/*.log');
 
 const serviceSchema = strict({
-  ...blocks.serviceKeys(VALUES),
+  ...blocks.serviceKeys(VALUE_SCHEMAS),
   title: lineSchema.exactOptional(),
   level: z.number().int().exactOptional(),
   unit: serviceUnitsSchema,
@@ -243,10 +252,10 @@ const serviceSchema = strict({
   restartAfter: durationSchema.exactOptional(),
   checks: z.array(checkSchema).default([]),
   // Text alone is short for the most common kind of mitigation: other instances take over.
-  mitigations: z.array(orWord('text', blocks.mitigationBlock(VALUES))).default([]),
+  mitigations: z.array(withShorthand('text', blocks.mitigationBlock(VALUE_SCHEMAS))).default([]),
   excerpt: excerptSchema.exactOptional(),
 }).transform(
-  ({ data, start, timeoutStart, restartAfter, scope, ...service }): WrittenService => ({
+  ({ data, start, timeoutStart, restartAfter, scope, ...service }): ParsedService => ({
     ...service,
     title: service.title ?? service.name,
     ...unitFields(service.unit),
@@ -260,7 +269,7 @@ const serviceSchema = strict({
 );
 
 const stepSchema = strict({
-  ...blocks.stepKeys(VALUES),
+  ...blocks.stepKeys(VALUE_SCHEMAS),
   start: durationSchema.exactOptional(),
   restartAfter: durationSchema.exactOptional(),
   excerpt: excerptSchema.exactOptional(),
@@ -272,8 +281,8 @@ const stepSchema = strict({
   }),
 );
 
-export const topologySchema: z.ZodType<WrittenTopology> = strict({
-  ...blocks.topologyKeys(VALUES, stepSchema),
+export const topologySchema: z.ZodType<ParsedTopology> = strict({
+  ...blocks.topologyKeys(VALUE_SCHEMAS, stepSchema),
   title: lineSchema.exactOptional(),
   services: z.array(serviceSchema).nonempty(withRemedy('lists no service', 'describe at least one service')),
 });

@@ -5,9 +5,9 @@ import { tryRead } from '../../lib/try-read.ts';
 import type { Check } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { type PortServer, RETRY_MS } from './port.ts';
-import { LOOPBACK } from './ports.ts';
+import { LOOPBACK } from './free-ports.ts';
 import type { Runner } from './runner.ts';
+import { type PortServer, RETRY_MS } from './tcp-port.ts';
 
 export type DnsOptions = {
   readonly runner: Runner;
@@ -21,7 +21,7 @@ const NXDOMAIN = 3;
 const TTL_SECONDS = 5;
 
 /** Returns the response to a DNS query; undefined if the packet is not a query. */
-export const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
+export const dnsResponseTo = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
   const decoded = tryRead(() => decode(query));
   if (!decoded.ok) return undefined;
   const packet = decoded.value;
@@ -55,20 +55,20 @@ export const dnsPort = ({ runner, node, service, spec, port }: DnsOptions): Port
   const bind = (): Socket => {
     const newSocket = createSocket('udp4', (query, from) => {
       runner.sync();
-      const response = socket === newSocket && state() === 'open' && dnsAnswer(query, spec);
+      const response = socket === newSocket && state() === 'open' && dnsResponseTo(query, spec);
       if (response) newSocket.send(response, from.port, from.address);
     });
     newSocket.on('error', () => {
       if (socket !== newSocket) return;
       close();
-      retry = setTimeout(reflect, RETRY_MS);
+      retry = setTimeout(syncWithWorld, RETRY_MS);
     });
     bound = new Promise((resolve) => newSocket.once('listening', resolve).once('close', resolve));
     return newSocket.bind({ port, address: LOOPBACK, exclusive: true });
   };
-  const reflect = (): void => {
+  const syncWithWorld = (): void => {
     if (state() === 'closed') close();
     else socket ??= bind();
   };
-  return { reflect, settled: () => bound, close };
+  return { syncWithWorld, settled: () => bound, close };
 };

@@ -6,9 +6,9 @@ import type { Socket } from 'node:net';
 import type { Check } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import type { Issued } from './pki.ts';
-import { type PortServer, tcpPort } from './port.ts';
+import type { IssuedCertificate } from './pki.ts';
 import type { Runner } from './runner.ts';
+import { type PortServer, tcpPort } from './tcp-port.ts';
 
 type HttpsEndpoint = {
   readonly service: ServiceName;
@@ -22,7 +22,7 @@ export type HttpsOptions = {
   readonly node: NodeName;
   readonly endpoints: readonly HttpsEndpoint[];
   /** Called once, at the first connection. */
-  readonly certificate: () => Promise<Issued>;
+  readonly certificate: () => Promise<IssuedCertificate>;
 };
 
 /** Longer than any poll interval, so that the console keeps its connections. */
@@ -39,7 +39,7 @@ export const httpsPorts = ({ runner, node, endpoints, certificate }: HttpsOption
       // The connections of a closed port were dropped already; a silent one never answers.
       if (world.endpoint(node, service).kind !== 'open') return;
       const spec = specs?.find(({ path }) => path === request.url);
-      const { status, contentType, body } = spec ? world.answer(node, service, spec) : NOT_FOUND;
+      const { status, contentType, body } = spec ? world.response(node, service, spec) : NOT_FOUND;
       const headers = {
         'content-type': contentType,
         'content-length': Buffer.byteLength(body),

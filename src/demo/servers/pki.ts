@@ -2,7 +2,7 @@
 import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import type { CertificateState } from '../sim/scenarios.ts';
 
-export type Issued = {
+export type IssuedCertificate = {
   /** The certificate, PEM. */
   readonly cert: string;
   /** The private key, PEM (PKCS #8). */
@@ -13,7 +13,7 @@ export type Pki = {
   /** The authority's own certificate, PEM. */
   readonly ca: string;
   /** Makes a key and a certificate that names the node, localhost and 127.0.0.1. */
-  readonly issue: (node: string, state: CertificateState) => Promise<Issued>;
+  readonly issue: (node: string, state: CertificateState) => Promise<IssuedCertificate>;
 };
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
@@ -50,7 +50,7 @@ export const createPki = async (nowMs: number): Promise<Pki> => {
       await x509.SubjectKeyIdentifierExtension.create(caKeys.publicKey),
     ],
   });
-  const issue = async (node: string, state: CertificateState): Promise<Issued> => {
+  const issue = async (node: string, state: CertificateState): Promise<IssuedCertificate> => {
     const keys = await newKeys();
     const [from, to] = VALIDITY[state];
     const cert = await x509.X509CertificateGenerator.create({

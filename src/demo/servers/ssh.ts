@@ -2,12 +2,12 @@
 import type { Socket } from 'node:net';
 import type { AuthContext, Connection, ParsedKey, ServerChannel, Session, Server as SshServer } from 'ssh2';
 import type { NodeName } from '../../model/inventory.ts';
-import { OVER, SHARED_SHELL } from '../../observe/ssh/shared-shell.ts';
+import { COMMAND_END_MARKER, SHARED_SHELL } from '../../observe/ssh/shared-shell.ts';
 import { Bridge, isBridge } from '../bus/bridge.ts';
 import type { Shell } from '../shell/reply.ts';
 import { ScriptRun } from '../shell/session.ts';
-import { type PortServer, tcpPort } from './port.ts';
 import type { Runner } from './runner.ts';
+import { type PortServer, tcpPort } from './tcp-port.ts';
 import { exit, type LineEnded, runLines } from './terminal.ts';
 
 /** The part of ssh2's `utils` that is used here. */
@@ -141,7 +141,7 @@ export class SshNode {
   #runSharedShell(channel: ServerChannel, user: string): void {
     runLines(channel, (line, onEnd) =>
       this.#runScript(channel, line, false, user, (code) => {
-        channel.write(`\n${OVER} ${code}\n`);
+        channel.write(`\n${COMMAND_END_MARKER} ${code}\n`);
         onEnd(code, false);
       }),
     );

@@ -7,7 +7,8 @@ export type LineEnded = (code: number, exited: boolean) => void;
 type RunLine = (line: string, onEnd: LineEnded) => () => void;
 
 const ESCAPE_SEQUENCE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|O?.)?/gu;
-const [CTRL_C, CTRL_D] = ['\x03', '\x04'];
+const CTRL_C = '\x03';
+const CTRL_D = '\x04';
 
 export const exit = (channel: ServerChannel, code: number): void => {
   channel.exit(code);

@@ -3,7 +3,7 @@
  * time, and the counts that the console's awk program would print follow from the range that is asked for.
  */
 
-import { marker } from '../../observe/systemd/parts.ts';
+import { marker } from '../../observe/collect/parts.ts';
 import { PATHS, requestsAt } from '../sim/usage.ts';
 import { done, type Reply, type Shell } from './reply.ts';
 

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { READ_SCRIPT } from '../../observe/files/read-ranges.ts';
-import { LIST_PROCESSES } from '../../observe/systemd/activity.ts';
+import { LIST_PROCESSES } from '../../observe/host/activity.ts';
 import { diskAt, loadAt, memoryAt, nodeCpuMs, unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { isLogListing, listLogs, readLogs } from './access-log.ts';
 import { journalctl } from './journalctl.ts';

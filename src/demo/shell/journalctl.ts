@@ -1,5 +1,5 @@
 /** Simulates `journalctl` on a node: selects entries and prints them. */
-import { fieldsOf, type Kept, sieveOf } from './journal-sieve.ts';
+import { type BootJournalEntry, createJournalFilter, fieldsOf } from './journal-filter.ts';
 import { type OptionSpec, readOptions } from './options.ts';
 import { done, failed, monotonicMs, type Reply, type Shell } from './reply.ts';
 
@@ -29,7 +29,7 @@ const shortDate = (wallMs: number): string => {
 const micros = (ms: number): string => String(Math.round(ms * 1000));
 
 /** The fields of one line of `-o json`. */
-const jsonFields = (shell: Shell, { entry, manager }: Kept) => {
+const jsonFields = (shell: Shell, { entry, manager }: BootJournalEntry) => {
   const monotonic = micros(monotonicMs(manager, entry.atMs));
   const bootId = manager.bootId.replaceAll('-', '');
   const wall = micros(shell.wallMs(entry.atMs));
@@ -44,11 +44,11 @@ const jsonFields = (shell: Shell, { entry, manager }: Kept) => {
 };
 
 /** One entry in the default format. */
-const shortLine = (shell: Shell, { entry }: Kept): string =>
+const shortLine = (shell: Shell, { entry }: BootJournalEntry): string =>
   `${shortDate(shell.wallMs(entry.atMs))} ${shell.node} ${entry.identifier}[${entry.pid}]: ${entry.message}`;
 
 /** One entry as JSON, with all its fields unless `fields` names some. */
-const jsonLine = (shell: Shell, bootEntry: Kept, fields?: readonly string[]): string => {
+const jsonLine = (shell: Shell, bootEntry: BootJournalEntry, fields?: readonly string[]): string => {
   const allFields = jsonFields(shell, bootEntry);
   if (fields === undefined) return JSON.stringify(allFields);
   // journalctl always prints the address fields.
@@ -68,19 +68,19 @@ export const journalctl = (shell: Shell, args: readonly string[]): Reply => {
   const lines = options.get('lines')?.at(-1) ?? (follow ? String(FOLLOW_LINES) : 'all');
   if (!/^(?:all|\d+)$/u.test(lines)) return failed(`Failed to parse lines '${lines}'\n`, 1);
   const fields = options.get('output-fields')?.flatMap((list) => list.split(','));
-  const select = sieveOf(shell, options, rest);
+  const select = createJournalFilter(shell, options, rest);
   const entries = select();
   if (options.has('grep') && entries.length === 0) return failed('', 1);
   const lastEntries = lines === 'all' ? entries : entries.slice(Math.max(0, entries.length - Number(lines)));
   const ordered = options.has('reverse') ? lastEntries.toReversed() : lastEntries;
-  const print = (list: readonly Kept[]): string =>
+  const print = (list: readonly BootJournalEntry[]): string =>
     list
       .map((bootEntry) => `${isJson ? jsonLine(shell, bootEntry, fields) : shortLine(shell, bootEntry)}\n`)
       .join('');
   if (!follow) return done(ordered.length === 0 && !isJson ? '-- No entries --\n' : print(ordered));
   const { journal } = shell.manager;
   let printedSeq: number | undefined;
-  const unprintedEntries = (): readonly Kept[] => {
+  const unprintedEntries = (): readonly BootJournalEntry[] => {
     if (printedSeq === undefined) return ordered;
     return printedSeq === journal.lastSeq ? [] : select(printedSeq);
   };

@@ -1,7 +1,7 @@
 /** Defines the context of a command on a simulated node, and its reply: all output at once, or parts of it over time. */
 
 import type { NodeName } from '../../model/inventory.ts';
-import { fits, isPattern } from '../../model/topology/service-units.ts';
+import { isUnitGlob, matchesUnitPattern } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Manager } from '../sim/manager.ts';
 import type { Polkit } from '../sim/scenarios.ts';
@@ -52,8 +52,10 @@ export const systemdDate = (wallMs: number): string => {
 /** Expands each pattern, such as `worker@*.service`, to the loaded units that match it. */
 export const loadedUnits = ({ manager }: Shell, names: readonly UnitName[]): readonly UnitName[] =>
   names.flatMap((name) =>
-    isPattern(name)
-      ? manager.units().flatMap(({ definition }) => (fits(name, definition.name) ? [definition.name] : []))
+    isUnitGlob(name)
+      ? manager
+          .units()
+          .flatMap(({ definition }) => (matchesUnitPattern(name, definition.name) ? [definition.name] : []))
       : [name],
   );
 

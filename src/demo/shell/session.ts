@@ -1,7 +1,7 @@
 /** Runs one script on a simulated node: its commands one after the other, each until it ends. */
 import { runCommand } from './commands.ts';
+import { parseScript, type ShellCommand, unrollUnitLoop } from './parse-script.ts';
 import type { Output, Reply, Shell } from './reply.ts';
-import { parseScript, type ShellCommand, writtenOut } from './words.ts';
 
 const EXIT = new Set(['exit', 'logout']);
 
@@ -49,7 +49,7 @@ export class ScriptRun {
     if (argv[0] === 'timeout' && argv[1] === '-k') return this.#startCommand(shell, argv.slice(4));
     const [name, flag, script, , ...args] = argv;
     if (name !== 'sh' || flag !== '-c' || script === undefined) return runCommand(shell, argv);
-    const inner = new ScriptRun(writtenOut(script, args), this.#shell);
+    const inner = new ScriptRun(unrollUnitLoop(script, args), this.#shell);
     return { kind: 'pending', poll: () => inner.poll() };
   }
 
@@ -61,9 +61,9 @@ export class ScriptRun {
         (command.operator === '||' && this.#exitCode === 0)
       )
         continue;
-      if (EXIT.has(command.words[0] ?? '')) {
+      if (EXIT.has(command.argv[0] ?? '')) {
         this.exited = true;
-        this.#exitCode = command.words[1] === undefined ? this.#exitCode : Number(command.words[1]) & 255;
+        this.#exitCode = command.argv[1] === undefined ? this.#exitCode : Number(command.argv[1]) & 255;
         return false;
       }
       const shell = this.#shell();
@@ -72,7 +72,7 @@ export class ScriptRun {
         this.#commands.unshift(command);
         return true;
       }
-      this.#current = { command, reply: this.#startCommand(shell, command.words) };
+      this.#current = { command, reply: this.#startCommand(shell, command.argv) };
       return true;
     }
     return false;

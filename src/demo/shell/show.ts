@@ -2,8 +2,8 @@
 
 import type { UnitName } from '../../model/topology.ts';
 import { propertyText } from '../../observe/systemd/unit-signals.ts';
+import { TIMERS } from '../sim/unit-definitions.ts';
 import { canReload, START_LIMIT_BURST, START_LIMIT_INTERVAL_MS, type Unit } from '../sim/unit-state.ts';
-import { TIMERS } from '../sim/units.ts';
 import { unitCpuMs, unitMemoryAt } from '../sim/usage.ts';
 import { type Shell, systemdDate } from './reply.ts';
 import { serviceState, type TypedProperty, unitState } from './unit-properties.ts';

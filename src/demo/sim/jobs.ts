@@ -1,6 +1,6 @@
 /** Computes systemd's rules for jobs: what a request pulls in, how jobs merge, and which one waits for which. Pure. */
 import type { UnitName } from '../../model/topology.ts';
-import type { UnitDefinition } from './units.ts';
+import type { UnitDefinition } from './unit-definitions.ts';
 
 export type JobType = 'start' | 'stop' | 'restart';
 export type JobResult = 'done' | 'failed' | 'dependency' | 'canceled';

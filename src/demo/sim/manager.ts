@@ -3,9 +3,9 @@ import type { UnitName } from '../../model/topology.ts';
 import { JobQueue } from './job-queue.ts';
 import { type Job, type JobResult, type JobType, transaction, type UnitGraph, unitGraph } from './jobs.ts';
 import { Journal, SYSLOG_PRIORITY } from './journal.ts';
-import { hex, type Program, ServiceMachine, titled } from './service-machine.ts';
+import { type Program, randomHex, ServiceMachine, unitLogLabel } from './service-machine.ts';
+import { MULTI_USER, type UnitDefinition, type UnitEdit } from './unit-definitions.ts';
 import { isStoppable, isUp, newUnit, nextTimer, type Unit } from './unit-state.ts';
-import { MULTI_USER, type UnitDefinition, type UnitEdit } from './units.ts';
 
 export type RequestReply =
   | { readonly kind: 'not-found'; readonly unit: UnitName }
@@ -68,7 +68,7 @@ export class Manager {
     this.bootAtMs = options.nowMs();
     this.before = options.before;
     this.#nowMs = options.nowMs;
-    this.bootId = [8, 4, 4, 4, 12].map((digits) => hex(options.random, digits)).join('-');
+    this.bootId = [8, 4, 4, 4, 12].map((digits) => randomHex(options.random, digits)).join('-');
     this.request('start', MULTI_USER);
   }
 
@@ -261,7 +261,7 @@ export class Manager {
       this.#machine.logSystemd(
         unit,
         SYSLOG_PRIORITY.warning,
-        `Dependency failed for ${titled(unit)}.`,
+        `Dependency failed for ${unitLogLabel(unit)}.`,
         'dependency',
       );
       this.#machine.logSystemd(unit, SYSLOG_PRIORITY.notice, result, 'dependency');

@@ -8,8 +8,8 @@ import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import type { Raft } from './raft.ts';
 import type { Fault, FaultOf } from './scenarios.ts';
+import type { UnitDefinition } from './unit-definitions.ts';
 import type { ProcessStep } from './unit-state.ts';
-import type { UnitDefinition } from './units.ts';
 
 /** The parts of the world that a program can query. `World` implements this. */
 type Environment = {

@@ -1,8 +1,8 @@
 /** Defines the incidents that the demo can play, as data: an initial state and a timeline of faults. */
 import type { NodeName } from '../../model/inventory.ts';
-import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
+import { allHardDependencies, serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
-import type { UnitEdit } from './units.ts';
+import type { UnitEdit } from './unit-definitions.ts';
 
 type AtNode<Kind> = { readonly kind: Kind; readonly node: NodeName };
 type AtUnit<Kind> = AtNode<Kind> & { readonly unit: UnitName };
@@ -32,7 +32,7 @@ export type Fault =
       readonly sinceMs?: number;
     })
   /** Changes the dependencies in a unit file. systemd applies them at the next daemon-reload or boot. */
-  | (AtUnit<'unit-file'> & { readonly says: UnitEdit })
+  | (AtUnit<'unit-file'> & { readonly edit: UnitEdit })
   /** Somebody edits this file. That has no effect by itself. */
   | (AtNode<'file'> & { readonly path: string })
   /** The unit logs this line if it is running and, with `during`, if the node has that fault. */
@@ -42,7 +42,7 @@ export type Fault =
   /** systemd skips every start of the unit from now on. */
   | (AtUnit<'unmet-condition'> & { readonly condition: string })
   /** The listed nodes form their own cluster, until the service is restarted on one of them. */
-  | { readonly kind: 'split'; readonly service: ServiceName; readonly apart: readonly NodeName[] };
+  | { readonly kind: 'split'; readonly service: ServiceName; readonly isolatedNodes: readonly NodeName[] };
 
 export type FaultOf<Kind> = Extract<Fault, { kind: Kind }>;
 
@@ -128,7 +128,7 @@ const joinFailure: ScenarioBuilder = ({ topology, lastVoter: node }) => {
 const slowResponses: ScenarioBuilder = ({ topology, second: node, service }) => {
   const path = topology.flow.flatMap(({ to }) => serviceByName(topology, to) ?? []);
   const [front, middle] = new Set(path);
-  const backend = middle && serviceByName(topology, hardClosure(topology, middle.name)[0] ?? '');
+  const backend = middle && serviceByName(topology, allHardDependencies(topology, middle.name)[0] ?? '');
   const { name, unit, checks } = backend ?? service;
   const callers = front && middle && backend ? [front.name, middle.name] : [];
   const delayMs = Math.min(1300, Math.max(900, (checks[0]?.slowMs ?? 0) * 1.3));
@@ -152,7 +152,7 @@ const certExpiry: ScenarioBuilder = ({ second, last }) => ({
 
 const splitBrain: ScenarioBuilder = ({ voters, service }) => ({
   hint: 'Try: when the header is red, press enter to see which nodes lead.',
-  timeline: [at(3000, { kind: 'split', service: service.name, apart: voters.slice(0, 1) })],
+  timeline: [at(3000, { kind: 'split', service: service.name, isolatedNodes: voters.slice(0, 1) })],
 });
 
 const noSudo: ScenarioBuilder = ({ second, last, service }) => ({

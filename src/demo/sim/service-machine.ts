@@ -2,18 +2,18 @@
 import type { Job, JobResult } from './jobs.ts';
 import type { Journal } from './journal.ts';
 import { SYSLOG_PRIORITY } from './journal.ts';
+import type { UnitDefinition } from './unit-definitions.ts';
 import {
   type ActiveState,
-  become,
   consumeStartLimit,
   exitName,
   isCleanSignal,
   type ProcessStep,
   type SubState,
+  setUnitState,
   signalName,
   type Unit,
 } from './unit-state.ts';
-import type { UnitDefinition } from './units.ts';
 
 /** Returns the next step of a process. Called at its start and after every `again`, whose time must be in the future. */
 export type Program = (unit: UnitDefinition, startedAtMs: number, nowMs: number) => ProcessStep;
@@ -46,11 +46,11 @@ const CLD_KILLED = 2;
 /** Time from SIGTERM until the process has ended. */
 const STOP_MS = 100;
 
-export const hex = (random: () => number, digits: number): string =>
+export const randomHex = (random: () => number, digits: number): string =>
   Array.from({ length: digits }, () => Math.floor(random() * 16).toString(16)).join('');
 
 /** `iam.service - IAM: Authentication …`, as systemd's log lines name a unit. */
-export const titled = ({ definition }: Readonly<Unit>): string =>
+export const unitLogLabel = ({ definition }: Readonly<Unit>): string =>
   `${definition.name} - ${definition.description}`;
 
 export class ServiceMachine {
@@ -76,25 +76,25 @@ export class ServiceMachine {
     unit.condition = unit.unmet === undefined;
     if (!unit.condition) {
       const reason = `because of an unmet condition check (${unit.unmet})`;
-      this.logSystemd(unit, SYSLOG_PRIORITY.info, `${titled(unit)} was skipped ${reason}.`, 'done');
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `${unitLogLabel(unit)} was skipped ${reason}.`, 'done');
       events.started(unit);
       return;
     }
     if (unit.flushRestarts) unit.restarts = 0;
     unit.flushRestarts = false;
     unit.result = 'success';
-    unit.invocation = hex(random, 32);
+    unit.invocation = randomHex(random, 32);
     unit.processStartedMs = now;
     if (kind === 'target') {
       this.become(unit, 'active', 'active');
-      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Reached target ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Reached target ${unitLogLabel(unit)}.`, 'done');
       events.started(unit);
       return;
     }
     this.#lastPid += 1 + Math.floor(random() * 12);
     unit.pid = this.#lastPid;
     unit.exit = { how: 0, status: 0 };
-    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Starting ${titled(unit)}...`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Starting ${unitLogLabel(unit)}...`);
     unit.next = program(unit.definition, now, now);
     if (type === 'simple') {
       this.#activate(unit, 'running', 'Started');
@@ -109,12 +109,12 @@ export class ServiceMachine {
     if (unit.active === 'deactivating') return;
     if (unit.pid === 0) {
       unit.restartAtMs = undefined;
-      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${titled(unit)}.`, 'done');
+      this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${unitLogLabel(unit)}.`, 'done');
       this.become(unit, 'inactive', 'dead');
       this.#options.events.stopped(unit);
       return;
     }
-    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopping ${titled(unit)}...`);
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopping ${unitLogLabel(unit)}...`);
     unit.serving = false;
     unit.next = undefined;
     unit.stopAtMs = this.#options.nowMs() + STOP_MS;
@@ -165,7 +165,7 @@ export class ServiceMachine {
   }
 
   become(unit: Unit, active: ActiveState, sub: SubState): void {
-    become(unit, active, sub, this.#options.nowMs());
+    setUnitState(unit, active, sub, this.#options.nowMs());
   }
 
   /** Writes a journal line as systemd, about the unit and its current job. */
@@ -221,7 +221,7 @@ export class ServiceMachine {
 
   #activate(unit: Unit, sub: SubState, verb: 'Started' | 'Finished'): void {
     this.become(unit, 'active', sub);
-    this.logSystemd(unit, SYSLOG_PRIORITY.info, `${verb} ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `${verb} ${unitLogLabel(unit)}.`, 'done');
     this.#options.events.started(unit);
   }
 
@@ -232,7 +232,7 @@ export class ServiceMachine {
     unit.exit = { how: CLD_EXITED, status: 0 };
     unit.flushRestarts = true;
     this.logSystemd(unit, SYSLOG_PRIORITY.info, `${unit.definition.name}: Deactivated successfully.`);
-    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${titled(unit)}.`, 'done');
+    this.logSystemd(unit, SYSLOG_PRIORITY.info, `Stopped ${unitLogLabel(unit)}.`, 'done');
     this.become(unit, 'inactive', 'dead');
     this.#options.events.stopped(unit);
   }
@@ -243,7 +243,7 @@ export class ServiceMachine {
       if (remainAfterExit) this.#activate(unit, 'exited', 'Finished');
       else {
         this.become(unit, 'inactive', 'dead');
-        this.logSystemd(unit, SYSLOG_PRIORITY.info, `Finished ${titled(unit)}.`, 'done');
+        this.logSystemd(unit, SYSLOG_PRIORITY.info, `Finished ${unitLogLabel(unit)}.`, 'done');
         this.#options.events.started(unit);
       }
       return;
@@ -263,7 +263,7 @@ export class ServiceMachine {
       `${unit.definition.name}: Failed with result '${unit.result}'.`,
     );
     if (wasStarting)
-      this.logSystemd(unit, SYSLOG_PRIORITY.error, `Failed to start ${titled(unit)}.`, 'failed');
+      this.logSystemd(unit, SYSLOG_PRIORITY.error, `Failed to start ${unitLogLabel(unit)}.`, 'failed');
     this.become(unit, 'failed', 'failed');
     if (restartInMs === undefined) unit.flushRestarts = true;
     else {

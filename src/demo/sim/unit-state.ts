@@ -1,6 +1,6 @@
 /** Defines the state of one unit on a simulated node, and the rules that concern only that unit. */
 import { constants } from 'node:os';
-import type { UnitDefinition } from './units.ts';
+import type { UnitDefinition } from './unit-definitions.ts';
 
 /** The next step of a process, at a world time in ms. `again`: its program is called again at that time. */
 export type ProcessStep =
@@ -90,7 +90,7 @@ export const isUp = (unit: Readonly<Unit> | undefined): boolean =>
   unit?.active === 'active' || unit?.active === 'activating';
 
 /** Changes state and stamps the times that `systemctl show` reports. */
-export const become = (unit: Unit, active: ActiveState, sub: SubState, nowMs: number): void => {
+export const setUnitState = (unit: Unit, active: ActiveState, sub: SubState, nowMs: number): void => {
   const previous = unit.active;
   unit.active = active;
   unit.sub = sub;

@@ -3,7 +3,7 @@
  * of its own.
  */
 
-import { fieldsOf, isHttp, kindOf } from '../../model/checks/kinds.ts';
+import { checkKindOf, fieldsOf, isHttp } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { CapabilityId, CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
@@ -20,7 +20,7 @@ import {
   type FaultOf,
   type Scenario,
 } from './scenarios.ts';
-import { controlServices, type UnitEdit, unitDefinitions } from './units.ts';
+import { controlServices, type UnitEdit, unitDefinitions } from './unit-definitions.ts';
 import { countAt } from './usage.ts';
 
 export type WorldOptions = {
@@ -235,10 +235,10 @@ export class World {
    * Returns the present answer to a check; meaningful only while `endpoint` is open. A healthy instance gives the
    * documented answer with its own numbers. Any other gives 503, with the same fields and an error.
    */
-  answer(node: NodeName, service: ServiceName, spec: CheckSpec): HealthResponse {
+  response(node: NodeName, service: ServiceName, spec: CheckSpec): HealthResponse {
     const raft = this.raft(service);
     const member = { raft: raft?.role(node) ?? 'follower', size: raft?.clusterSize(node) ?? 1 };
-    const healthy = kindOf(spec).healthyAnswer(spec, member);
+    const healthy = checkKindOf(spec).healthyResponse(spec, member);
     const plainText = 'text/plain; charset=utf-8';
     if (healthy.kind !== 'http') return { status: 404, contentType: plainText, body: 'not found' };
     if (healthy.json === undefined)
@@ -294,7 +294,7 @@ export class World {
     if (!this.isServing(node, service)) return false;
     const checks = serviceByName(this.topology, service)?.checks ?? [];
     return checks.every(
-      (spec) => !isHttp(spec) || spec.status.includes(this.answer(node, service, spec).status),
+      (spec) => !isHttp(spec) || spec.status.includes(this.response(node, service, spec).status),
     );
   }
 
@@ -376,8 +376,8 @@ export class World {
       case 'unit-file': {
         // The file is on disk, so a reboot reads it too.
         const files = this.#nodes.get(fault.node)?.unitFiles;
-        files?.set(fault.unit, { ...files.get(fault.unit), ...fault.says });
-        this.#managerOf(fault.node)?.edit(fault.unit, fault.says);
+        files?.set(fault.unit, { ...files.get(fault.unit), ...fault.edit });
+        this.#managerOf(fault.node)?.edit(fault.unit, fault.edit);
         this.#managerOf(fault.node)?.written.set(`/etc/systemd/system/${fault.unit}`, this.nowMs);
         return;
       }
@@ -393,7 +393,7 @@ export class World {
         this.#managerOf(fault.node)?.set(fault.unit, { unmet: fault.condition });
         return;
       case 'split':
-        this.#rafts.get(fault.service)?.splitOff(fault.apart);
+        this.#rafts.get(fault.service)?.splitOff(fault.isolatedNodes);
     }
   }
 
@@ -412,7 +412,7 @@ export class World {
       if (by !== 'restart') return fault;
       if (fault.kind === 'bad-gateway' && fault.node === node && units.includes(fault.unit)) return [];
       if (fault.kind !== 'split') return fault;
-      if (!fault.apart.includes(node) || !units.includes(this.#unitOf(fault.service))) return fault;
+      if (!fault.isolatedNodes.includes(node) || !units.includes(this.#unitOf(fault.service))) return fault;
       this.raft(fault.service)?.heal();
       return [];
     });

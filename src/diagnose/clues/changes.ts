@@ -3,18 +3,18 @@
  * more suspect if only the failing nodes have it. `related-changes.ts` selects the candidates on each node. Pure.
  */
 
-import { UNCERTAIN_MS } from '../../facts/node-clock.ts';
+import { CLOCK_UNCERTAINTY_MS } from '../../facts/node-clock.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { Activation, Change } from '../../model/change.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, membersOf, unhealthySince, unitOn } from '../../model/lookup.ts';
+import type { Activation, Change } from '../../model/node-changes.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { listNames, listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
 import { dependenciesOf, mainServices } from '../../model/topology/graph.ts';
-import { isMissing, isUp } from '../../model/unit.ts';
+import { isMissing, isUp } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { isAgeUnknown } from '../reasons/cause-text.ts';
 import { withDependencies } from '../signals/dependencies.ts';
@@ -27,8 +27,8 @@ import {
   IMMEDIATE_CHANGE_MS,
   isBulkChange,
   isLikelyCause,
+  mentionsAnyUnit,
   type NodeWithUnits,
-  namesOneOf,
   nodesWithChanges,
   RECENT_CHANGE_MS,
   relatedChanges,
@@ -98,7 +98,7 @@ const healthyPeersChanges = (cause: Finding, cluster: Cluster): readonly (readon
   cause.services
     .flatMap((service) => membersOf(cluster, service))
     .filter(({ node, verdict }) => verdict === 'ok' && !cause.nodes.includes(node))
-    .filter(({ node }) => (cluster.facts.changes.get(node)?.atMs ?? 0) >= cause.changed.fromMs)
+    .filter(({ node }) => (cluster.facts.changes.get(node)?.atMs ?? 0) >= cause.changeInterval.fromMs)
     .map(({ node }) => {
       const bootedMs = firstStartMs(cluster, node);
       return changesOn(cluster.facts, node).filter(({ atMs }) => bootedMs === Infinity || atMs > bootedMs);
@@ -125,14 +125,16 @@ const spreadOf = (change: Change, cause: Finding, cluster: Cluster): (typeof SPR
 const unownedChanges = (cause: Finding, cluster: Cluster, target: NodeWithUnits): readonly Change[] => {
   if (!detectorOf(cause).isTransient && !cause.isUnexplained) return [];
   const relatedServices = withDependencies(cause, cluster);
-  const isUnrelated = namesOneOf(
+  const isUnrelated = mentionsAnyUnit(
     cluster.topology.services.flatMap(({ name, unit }) => (relatedServices.includes(name) ? [] : unit)),
   );
   return changesOn(cluster.facts, target.node)
     .filter((change) => {
       const ageMs = faultOnsetMs(cause) - change.atMs;
       const isSetting = change.kind === 'file' && /^\/etc\/(?!systemd\/)/u.test(change.path);
-      return isSetting && ageMs > -UNCERTAIN_MS && ageMs < IMMEDIATE_CHANGE_MS && !isUnrelated(change);
+      return (
+        isSetting && ageMs > -CLOCK_UNCERTAINTY_MS && ageMs < IMMEDIATE_CHANGE_MS && !isUnrelated(change)
+      );
     })
     .filter(({ atMs }) => workedBefore(cause, cluster, target, atMs))
     .slice(-BULK_FILE_COUNT)
@@ -198,7 +200,7 @@ const changedNodesText = (change: Change, cause: Finding, cluster: Cluster): str
   const isSample = changedNodes.length > 1 && queriedNodes.length < cause.nodes.length;
   return isSample
     ? `, on ${changedNodes.length} of the ${queriedNodes.length} nodes asked`
-    : `, on ${onNodes(changedNodes, cause.nodes.length)}`;
+    : `, on ${nodesPhrase(changedNodes, cause.nodes.length)}`;
 };
 
 /** "hardening.conf changed 1 s before, on both nodes"; undefined if no change touches the cause. */
@@ -213,7 +215,7 @@ export const lastChangeText = (cause: Finding, cluster: Cluster): string | undef
 };
 
 /** The instruction that reverses a change, and the command for it if one is known. */
-export type Undo = { readonly words: string; readonly how?: string };
+export type Undo = { readonly message: string; readonly command?: string };
 
 /** The changes that the unit's failing start has read, or the NixOS activations that may have removed the unit. */
 const changesBeforeStart = (cause: Finding, cluster: Cluster, target: NodeWithUnits): readonly Change[] => {
@@ -230,7 +232,7 @@ const changesBeforeStart = (cause: Finding, cluster: Cluster, target: NodeWithUn
   // The unit has worked with the change, or may have.
   if (
     startMs === undefined ||
-    (wasHealthy && !cause.rhythm) ||
+    (wasHealthy && !cause.recurrence) ||
     faultOnsetMs(cause) - startMs > IMMEDIATE_CHANGE_MS
   )
     return [];
@@ -238,11 +240,11 @@ const changesBeforeStart = (cause: Finding, cluster: Cluster, target: NodeWithUn
 };
 
 const reversalOf = (change: Change, node: NodeName): Undo | undefined => {
-  if (change.kind === 'file') return { words: `undo the change to ${fileName(change.path)}` };
+  if (change.kind === 'file') return { message: `undo the change to ${fileName(change.path)}` };
   if (change.kind === 'activation' && change.undo)
-    return { words: 'undo the switch of NixOS', how: `as root on ${node}: ${change.undo}` };
+    return { message: 'undo the switch of NixOS', command: `as root on ${node}: ${change.undo}` };
   const isUpdate = change.kind === 'package' && change.from !== undefined && change.from !== change.to;
-  return isUpdate ? { words: `go back to ${change.name} ${change.from}` } : undefined;
+  return isUpdate ? { message: `go back to ${change.name} ${change.from}` } : undefined;
 };
 
 /** Says how to undo the last change that the unit's present start has read, or that removed the unit, if any. */
@@ -300,7 +302,7 @@ const nodeEvents = (cluster: Cluster) =>
  * Describes other events on any node just before the fault: "shop-export started on node03, 40 s earlier". Only the
  * time links them to the fault. Undefined if there were none.
  */
-export const justBeforeText = (cause: Finding, cluster: Cluster): string | undefined => {
+export const precedingEventsText = (cause: Finding, cluster: Cluster): string | undefined => {
   const causeNodes = nodesWithChanges(cause, cluster);
   const alreadyReported = rankedSuspects(cause, cluster)
     .slice(0, 1)
@@ -310,16 +312,16 @@ export const justBeforeText = (cause: Finding, cluster: Cluster): string | undef
     .map((event) => ({
       ...event,
       relevance: relevanceOf(event.subject),
-      leadMs: cause.changed.toMs - event.atMs,
+      leadMs: cause.changeInterval.toMs - event.atMs,
     }))
     .filter(
       ({ leadMs, text }) =>
-        leadMs > -UNCERTAIN_MS && leadMs < IMMEDIATE_CHANGE_MS && !alreadyReported.includes(text),
+        leadMs > -CLOCK_UNCERTAINTY_MS && leadMs < IMMEDIATE_CHANGE_MS && !alreadyReported.includes(text),
     )
     .filter(
       ({ atMs }) =>
         causeNodes.length === 0 ||
-        causeNodes.some((target) => workedBefore(cause, cluster, target, atMs - UNCERTAIN_MS)),
+        causeNodes.some((target) => workedBefore(cause, cluster, target, atMs - CLOCK_UNCERTAINTY_MS)),
     )
     .toSorted((one, other) => other.relevance - one.relevance || one.leadMs - other.leadMs);
   const timeSuffix = isAgeUnknown(cause, cluster.facts) ? 'before it was seen' : 'earlier';

@@ -8,19 +8,19 @@ import { blamesPeer } from '../../logs/error-line.ts';
 import { messageOf } from '../../logs/message.ts';
 import { templateOf } from '../../logs/new-lines.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Finding, Grade } from '../../model/finding.ts';
+import type { EvidenceGrade, Finding } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import {
   explainedBy,
   instancesAmong,
-  isOutOfReach,
+  isNodeUnreachable,
   leadingCause,
   membersOf,
   oncePerCluster,
 } from '../../model/lookup.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
-import { isUp } from '../../model/unit.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { leftoverClaims } from '../detectors/warnings.ts';
 import { isFault } from '../rank.ts';
@@ -30,14 +30,18 @@ import type { NodeError } from '../signals/log-errors.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
 import { stoppedProgramLines } from '../signals/programs.ts';
 import { peersWarning } from '../steps/start-warnings.ts';
-import { isChangeSingledOut, justBeforeText, lastChangeText } from './changes.ts';
+import { isChangeSingledOut, lastChangeText, precedingEventsText } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
 /** `grade` says how certain the link to the cause is. `text` is an observation, except under the label `guess`. */
-export type Clue = { readonly label: keyof typeof GRADES; readonly grade: Grade; readonly text: string };
+export type Clue = {
+  readonly label: keyof typeof CLUE_GRADES;
+  readonly grade: EvidenceGrade;
+  readonly text: string;
+};
 
 /** The labels of clues, each with its usual grade. */
-export const GRADES = {
+export const CLUE_GRADES = {
   log: 'seen',
   status: 'seen',
   change: 'guessed',
@@ -54,7 +58,10 @@ const errorTexts = (errors: readonly NodeError[], { atMs, nodes }: Cluster): rea
       [...Map.groupBy(serviceErrors, ({ text }) => templateOf(messageOf(text))).values()].map(
         (occurrences, rankInService) => {
           const { text = '', perMinute, sinceMs = atMs } = occurrences[0] ?? {};
-          const nodesText = onNodes([...new Set(occurrences.map(({ node }) => node))].toSorted(), nodes.size);
+          const nodesText = nodesPhrase(
+            [...new Set(occurrences.map(({ node }) => node))].toSorted(),
+            nodes.size,
+          );
           const rateText = `${perMinute}/min for ${formatAge(atMs - sinceMs)}`;
           return { rankInService, text: `${service} on ${nodesText}, ${rateText}: ${messageOf(text)}` };
         },
@@ -70,7 +77,7 @@ const INFORMATIVE_STATUS = /\w: \d|fail|error|wait|recover|loading/iu;
 const statusTextOf = (cause: Finding, cluster: Cluster): string | undefined => {
   const instance = [...instancesAmong(cluster, cause.subjects), ...explainedBy(cause, cluster)].find(
     ({ unit, node }) =>
-      !isOutOfReach(cluster, node) && isUp(unit) && INFORMATIVE_STATUS.test(unit?.statusText ?? ''),
+      !isNodeUnreachable(cluster, node) && isUp(unit) && INFORMATIVE_STATUS.test(unit?.statusText ?? ''),
   );
   return instance && `${instance.service} on ${instance.node}: ${instance.unit?.statusText}`;
 };
@@ -85,7 +92,7 @@ const isAboutFault = (
   { facts }: Cluster,
 ): boolean => {
   if (isAgeUnknown(cause, facts)) return isNew;
-  const earlierMs = cause.changed.fromMs - sinceMs;
+  const earlierMs = cause.changeInterval.fromMs - sinceMs;
   return isNew ? earlierMs < LEAD_MS.error : isOrdinary === true && earlierMs < LEAD_MS.ordinary;
 };
 
@@ -127,12 +134,12 @@ export const cluesOf = (cause: Finding, cluster: Cluster): readonly Clue[] => {
     ['guess', cause.guess?.maybe],
     ['log', secondError],
     ['differs', differencesOf(cause, cluster)[0]?.text],
-    ['before', mayBeEffect(cause) ? justBeforeText(cause, cluster) : undefined],
+    ['before', mayBeEffect(cause) ? precedingEventsText(cause, cluster) : undefined],
     ['warning', peersWarning(cause, cluster)],
     ['log', thirdError],
   ] as const;
-  const gradeFor = (label: Clue['label']): Grade =>
-    label === 'change' && isChangeSingledOut(cause, cluster) ? 'inferred' : GRADES[label];
+  const gradeFor = (label: Clue['label']): EvidenceGrade =>
+    label === 'change' && isChangeSingledOut(cause, cluster) ? 'inferred' : CLUE_GRADES[label];
   return clues.flatMap(([label, text]) =>
     text === undefined ? [] : { label, grade: gradeFor(label), text },
   );
@@ -145,7 +152,7 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
   // An unrelated fault must not hide that another service may hang.
   const slowness = topCause && cluster.warnings.find((one) => detectorOf(one).delaysCallers);
   const clues: readonly Clue[] = [
-    ...(slowness ? [{ label: 'warning', grade: GRADES.warning, text: slowness.summary } as const] : []),
+    ...(slowness ? [{ label: 'warning', grade: CLUE_GRADES.warning, text: slowness.summary } as const] : []),
     ...(finding === undefined ? [] : cluesOf(finding, cluster)),
   ];
   const isRecent = (error: NodeError): boolean =>
@@ -154,7 +161,7 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
     (one) => one.isNew && isRecent(one) && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(otherErrors, cluster);
-  return text === undefined ? clues : [...clues, { label: 'log', grade: GRADES.log, text }];
+  return text === undefined ? clues : [...clues, { label: 'log', grade: CLUE_GRADES.log, text }];
 };
 
 /** Whether one of the header's clues is a change that is the likely cause, and no definite fault is known. */
@@ -203,7 +210,7 @@ export const nodesToDiagnose = (causes: readonly Finding[], cluster: Cluster): R
 };
 
 /** Whether even ordinary new log lines of the node are clues, because an unexplained fault may originate there. */
-export const needsAnyClue = (cluster: Cluster, node: NodeName): boolean => {
+export const needsOrdinaryLogLines = (cluster: Cluster, node: NodeName): boolean => {
   const faults = [...cluster.causes, ...cluster.warnings].filter((one) => isFault(one) && mayBeEffect(one));
   return nodesToDiagnose(faults, cluster).has(node);
 };

@@ -5,24 +5,24 @@
 
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { Connection, LimitUse, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
+import type { ConnectResult, LimitUse, ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { formatLatency } from '../../model/text/durations.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/diagnostics.ts';
 
 const QUERY_FAILED = 'could not ask';
 
-const CONNECTION_TEXTS: Readonly<Record<Connection, string>> = {
+const CONNECTION_TEXTS: Readonly<Record<ConnectResult, string>> = {
   accepted: 'connects',
   refused: 'refuses',
   silent: 'does not answer',
   'no-route': 'has no route',
 };
 
-const socketText = ({ address = '*', port, waiting }: Socket): string =>
+const socketText = ({ address = '*', port, waiting }: ListeningSocket): string =>
   `${hostPort(address, port)}${waiting > 0 ? ` (${waiting} waiting)` : ''}`;
 
-const holdersText = (sockets: readonly Socket[]): string =>
+const holdersText = (sockets: readonly ListeningSocket[]): string =>
   [...Map.groupBy(sockets, ({ unit, uid }) => unit ?? `uid ${uid}`)]
     .map(([holder, heldSockets]) => `${holder} holds ${[...new Set(heldSockets.map(socketText))].join(', ')}`)
     .join('; ') || 'nothing listens';

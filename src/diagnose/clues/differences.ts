@@ -4,12 +4,12 @@
  */
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { unanimous } from '../../model/collections.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causeOf, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
-import { unanimous } from '../../model/pick.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { isRunning } from '../../model/unit.ts';
-import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
+import { isRunning } from '../../model/unit-state.ts';
+import { ABSENT, RUNS_OLD_PROGRAM, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
 
 /** The failing or the healthy nodes. `name` is the subject of a sentence. */
 type Side = { readonly name: string; readonly count: number };
@@ -51,7 +51,7 @@ const contrastText = ({ kind, name, paths }: Trait, contrast: Contrast): string 
   if (kind === 'package') return packageText(contrast);
   if (faultyValue === undefined) return undefined;
   if (kind === 'running') {
-    const outdatedSide = faultyValue === REPLACED ? faulty : healthy;
+    const outdatedSide = faultyValue === RUNS_OLD_PROGRAM ? faulty : healthy;
     return `${outdatedSide.name} still ${conjugate(outdatedSide, 'runs', 'run')} the old program`;
   }
   if (!isSignificant) return undefined;
@@ -115,7 +115,7 @@ export const differencesOf = (
   cluster: Cluster,
 ): readonly (Trait & { readonly text: string })[] => {
   // A manifest that was read before this time belongs to an earlier fault.
-  const onsetMs = cause.rhythm ? (cause.rhythm.firstMs ?? 0) : cause.changed.fromMs;
+  const onsetMs = cause.recurrence ? (cause.recurrence.firstMs ?? 0) : cause.changeInterval.fromMs;
   return cause.services.flatMap((service) => {
     const members = membersOf(cluster, service);
     const affectedMembers = members.filter((member) => causeOf(cluster, member)?.id === cause.id);

@@ -18,10 +18,10 @@ import {
 } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { causeOf, explainedBy, instancesAmong, subjectStep, unitNameAt } from '../../model/lookup.ts';
-import { plural } from '../../model/text/durations.ts';
-import { closure } from '../../model/topology/graph.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { transitiveClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { isIdle } from '../../model/unit.ts';
+import { isIdle } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -44,18 +44,22 @@ const symptomText = ({ verdict, reason, checks, blockedBy, unit }: InstanceState
 /** `cause` is set if the instance is a subject of that cause. The entry then quotes the instance's log. */
 const instanceEvidence = (cluster: Cluster, instance: InstanceState, cause?: FindingId): Evidence => {
   const log = cause === undefined ? '' : lastLogSuffix(cluster, instance.node, unitNameAt(cluster, instance));
-  return { subject: instanceSubject(instance), words: `${symptomText(instance)}${log}`, cause };
+  return { subject: instanceSubject(instance), message: `${symptomText(instance)}${log}`, cause };
 };
 
 const stepEvidence = (cluster: Cluster, step: StepState, node: NodeName, cause?: FindingId): Evidence => {
   const blockerText = step.by === undefined ? '' : ` behind ${unitLabel(step.by)}`;
   const log = cause === undefined ? '' : lastLogSuffix(cluster, node, step.unit);
-  return { subject: stepSubject(step, node), words: `${reasonText(step.reason)}${blockerText}${log}`, cause };
+  return {
+    subject: stepSubject(step, node),
+    message: `${reasonText(step.reason)}${blockerText}${log}`,
+    cause,
+  };
 };
 
 /** Whether the cause has found something, such as a wait or a log record, that its subjects' state does not show. */
 const hasDetailBeyondState = (cause: Finding): boolean =>
-  Boolean(detectorOf(cause).delaysCallers ?? detectorOf(cause).isQuotation);
+  Boolean(detectorOf(cause).delaysCallers ?? detectorOf(cause).onlyQuotesLog);
 
 /** The entry for a cause. If the cause is a single instance or step, the entry quotes its log. */
 const causeEvidence = (cluster: Cluster, cause: Finding): Evidence => {
@@ -67,7 +71,7 @@ const causeEvidence = (cluster: Cluster, cause: Finding): Evidence => {
   if (step !== undefined) return stepEvidence(cluster, step, cause.nodes[0] ?? '', cause.id);
   return {
     subject: { kind: 'cause', where: cause.where },
-    words: detectorOf(cause).isQuotation ? `it logs: ${cause.log}` : causeText(cause),
+    message: detectorOf(cause).onlyQuotesLog ? `it logs: ${cause.log}` : causeText(cause),
     cause: cause.id,
   };
 };
@@ -83,7 +87,7 @@ const serviceEvidence = (cluster: Cluster, service: ServiceName, cause: Finding)
     (finding) => finding.causedBy.length > 0 && hasSubject(finding, subject),
   );
   return [
-    { subject, words: text, basis: 'same-group' },
+    { subject, message: text, basis: 'same-group' },
     ...(symptomFinding?.causedBy ?? [cause]).map((one) => causeEvidence(cluster, one)),
   ];
 };
@@ -97,18 +101,18 @@ const pathFrom = (subject: Subject, { edges = [] }: Finding): readonly CausalEdg
     const edge = from && edges.find(({ effect }) => isSameSubject(effect, from));
     return edge ? [edge] : [];
   };
-  return closure(edgeFrom(subject), ({ cause }) => edgeFrom(cause));
+  return transitiveClosure(edgeFrom(subject), ({ cause }) => edgeFrom(cause));
 };
 
 const edgeEvidence = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Evidence => {
   const [instance] = instancesAmong(cluster, [effect]);
   const step = subjectStep(cluster, effect);
   const state = step
-    ? stepEvidence(cluster, step, subjectNode(effect) ?? '').words
+    ? stepEvidence(cluster, step, subjectNode(effect) ?? '').message
     : instance?.verdict !== 'ok' && instance && symptomText(instance);
   return {
     subject: effect,
-    words: [state, evidence].filter(Boolean).join('; ') || 'its requests wait',
+    message: [state, evidence].filter(Boolean).join('; ') || 'its requests wait',
     basis,
   };
 };
@@ -130,7 +134,7 @@ const pathEvidence = (
   const nodeObservations = laterEdges.length === 0 && hasSubject(cause, node) ? (cause.evidence ?? []) : [];
   return [
     edgeEvidence(cluster, edge),
-    ...nodeObservations.map((text) => ({ subject: node, words: text })),
+    ...nodeObservations.map((text) => ({ subject: node, message: text })),
     ...pathEvidence(cluster, laterEdges, cause),
   ];
 };
@@ -139,7 +143,7 @@ const pathEvidence = (
  * The longest chain that ends at a cause. It begins with what users get, if that is measured. With `through`, it passes
  * that subject. Empty if the cause explains nothing else.
  */
-export const chainOf = (cluster: Cluster, cause: Finding, through?: Subject): readonly Evidence[] => {
+export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subject): readonly Evidence[] => {
   const symptomFinding = cluster.findings.find(
     (one) => detectorOf(one).measuresUsers && one.causedBy.some(({ id }) => id === cause.id),
   );
@@ -159,18 +163,18 @@ export const chainOf = (cluster: Cluster, cause: Finding, through?: Subject): re
   if (symptomFinding === undefined || (through && longestChain.length === 0)) return longestChain;
   const userEvidence: Evidence = {
     subject: { kind: 'cause', where: 'users' },
-    words: symptomFinding.summary.replace(/\.$/u, ''),
+    message: symptomFinding.summary.replace(/\.$/u, ''),
     basis: 'dependency',
   };
   return [userEvidence, ...(longestChain.length > 0 ? longestChain : [causeEvidence(cluster, cause)])];
 };
 
 /** The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance. */
-export const chainThrough = (cluster: Cluster, instance: InstanceState): readonly Evidence[] => {
+export const evidenceChainThrough = (cluster: Cluster, instance: InstanceState): readonly Evidence[] => {
   const subject = instanceSubject(instance);
   const cause = causeOf(cluster, instance) ?? cluster.causes.find((one) => pathFrom(subject, one).length > 0);
   if (cause === undefined) return [];
-  const fullChain = chainOf(cluster, cause, subject);
+  const fullChain = evidenceChainOf(cluster, cause, subject);
   const isMeasured = fullChain.some(
     (entry) => entry.basis === 'observed-wait' || (entry.subject.kind === 'cause' && !entry.cause),
   );

@@ -3,7 +3,7 @@
  * changed: a file or package of the unit, a dependency or peer that has come up, or a reboot of the node. Pure.
  */
 
-import { ourTimeAt } from '../../facts/node-clock.ts';
+import { localTimeAt } from '../../facts/node-clock.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { FailedAttempt } from '../../model/attempt-schema.ts';
@@ -13,16 +13,16 @@ import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, membersOf, subjectUnit, subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { allDependencies, stepByName } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasFailedToStart, isFailing, isUp } from '../../model/unit.ts';
+import { hasFailedToStart, isFailing, isUp } from '../../model/unit-state.ts';
 import { concernsUnits } from './related-changes.ts';
 
 /** After this long, a failed step is recommended again, because not every correction can be seen, ms. */
 export const RETRY_AFTER_MS = 600_000;
 
 /** `error` is the error in the unit's log, or else the recorded result of the action. */
-export type Failure = { readonly agoMs: number; readonly error: string };
+export type AttemptFailure = { readonly agoMs: number; readonly error: string };
 
 /** Whether the attempt has started a new run of the unit. A refusal by sudo, for example, starts none. */
 const wasStartedBy = ({ before }: FailedAttempt, unit: UnitFacts | undefined): unit is UnitFacts =>
@@ -43,7 +43,7 @@ const isAfterAttempt = (
   { endedMs }: FailedAttempt,
   node: NodeName,
   monotonicMs: number,
-) => (ourTimeAt(facts.clocks.get(node) ?? [], monotonicMs) ?? -Infinity) > endedMs;
+) => (localTimeAt(facts.clocks.get(node) ?? [], monotonicMs) ?? -Infinity) > endedMs;
 
 const becameActiveAfter = (cluster: Cluster, attempt: FailedAttempt, node: NodeName, unit: UnitFacts) =>
   Boolean(unit.activeEnterMs) && isAfterAttempt(cluster, attempt, node, unit.activeEnterMs ?? 0);
@@ -103,7 +103,7 @@ const errorOf = (cluster: Cluster, attempt: FailedAttempt, target: ActionTarget)
 };
 
 /** Returns the failure that a start of the target would probably repeat; usually undefined. */
-export const repeatedFailure = (cluster: Cluster, target: ActionTarget): Failure | undefined => {
+export const repeatedFailure = (cluster: Cluster, target: ActionTarget): AttemptFailure | undefined => {
   const attempt = cluster.facts.failedAttempts
     .get(target.node)
     ?.findLast((one) => isAttemptOn(cluster, one, target));

@@ -3,13 +3,13 @@
  * NixOS activations, sudo commands and boots. `cause` is always the finding that describes the fault. Pure.
  */
 
-import { ourTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
+import { CLOCK_UNCERTAINTY_MS, localTimeAt } from '../../facts/node-clock.ts';
 import { sampleOn } from '../../logs/new-lines.ts';
-import type { Change } from '../../model/change.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { type Finding, subjectNode } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { changesOn, instanceAt, subjectUnitName, unitOn } from '../../model/lookup.ts';
+import type { Change } from '../../model/node-changes.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { detectorOf } from '../detectors/list.ts';
@@ -24,7 +24,7 @@ export const changeSubject = (change: Change): string => {
 };
 
 /** Returns a test of whether a change mentions one of the units by name, as a whole word. */
-export const namesOneOf = (units: readonly UnitName[]): ((change: Change) => boolean) => {
+export const mentionsAnyUnit = (units: readonly UnitName[]): ((change: Change) => boolean) => {
   const names = new Set(units.map((unit) => systemdName(unit).split(/[@.]/u)[0] ?? ''));
   return (change) =>
     changeSubject(change)
@@ -55,9 +55,9 @@ const STOP_COMMAND =
 
 export const hasNoEffect = (change: Change): boolean => WITHOUT_EFFECT.test(changeSubject(change));
 
-/** When the fault began. A time from before our start was widened by `UNCERTAIN_MS`, which is taken off again. */
-export const faultOnsetMs = ({ changed, isOlder }: Finding): number =>
-  changed.toMs - (isOlder ? UNCERTAIN_MS : 0);
+/** When the fault began. A time from before our start was widened by `CLOCK_UNCERTAINTY_MS`, which is taken off again. */
+export const faultOnsetMs = ({ changeInterval, predatesConsole }: Finding): number =>
+  changeInterval.toMs - (predatesConsole ? CLOCK_UNCERTAINTY_MS : 0);
 
 export type NodeWithUnits = { readonly node: NodeName; readonly units: readonly UnitName[] };
 
@@ -83,7 +83,7 @@ export const unitTimesMs = (
 ) =>
   units.flatMap((unit) => {
     const onNodeMs = unitOn(cluster, node, unit)?.[time];
-    return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
+    return (onNodeMs && localTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
 
 /** When the node's oldest running unit started; Infinity if unknown. Earlier files belong to its installation. */
@@ -114,7 +114,7 @@ export const workedBefore = (
 export const concernsUnits = (facts: ClusterFacts, node: NodeName, units: readonly UnitName[]) => {
   const manifest = facts.manifest.get(node)?.units.filter(({ unit }) => units.includes(unit)) ?? [];
   const paths = manifest.flatMap(({ parts }) => parts.map(({ path }) => path));
-  const isNamed = namesOneOf(units);
+  const isNamed = mentionsAnyUnit(units);
   return (change: Change): boolean => {
     if (isNamed(change)) return true;
     if (change.kind === 'package') return manifest.some((unit) => unit.package?.name === change.name);
@@ -180,7 +180,7 @@ const mayActIndirectly = (
 const isRelated = (change: Change, search: ChangeSearch): boolean => {
   const { cause, cluster, target, untilMs, nodeChanges, concernsFailingUnit } = search;
   const ageMs = untilMs - change.atMs;
-  if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || hasNoEffect(change)) return false;
+  if (ageMs < -CLOCK_UNCERTAINTY_MS || change.kind === 'daemon-reload' || hasNoEffect(change)) return false;
   const isNamedInError = change.kind === 'file' && cause.log?.includes(change.path);
   const isFileOrPackage = change.kind === 'file' || change.kind === 'package';
   if (isFileOrPackage && !isNamedInError && !workedBefore(cause, cluster, target, change.atMs)) return false;

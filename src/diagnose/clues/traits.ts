@@ -30,7 +30,7 @@ const KINDS = [
 /** The value of a file that a node does not have. */
 export const ABSENT = 'absent';
 /** The value of the trait `running` if the program on disk is newer than the process. */
-export const REPLACED = 'runs the old program';
+export const RUNS_OLD_PROGRAM = 'runs the old program';
 
 export type Trait = {
   readonly kind: (typeof KINDS)[number];
@@ -101,7 +101,7 @@ export const traitsOf = (units: readonly UnitOnNode[]): readonly Trait[] => {
     ),
     trait('running', ({ manifest }) =>
       manifest.parts.some(({ role, isNewer }) => role === 'program' && isNewer)
-        ? REPLACED
+        ? RUNS_OLD_PROGRAM
         : 'runs no old program',
     ),
     trait('enablement', ({ enablement }) => enablement),

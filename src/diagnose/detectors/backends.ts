@@ -6,10 +6,10 @@
 import { type Backend, FAILOVER_MS, type UnusableServer } from '../../model/backends.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
-import { groupsOf } from '../../model/pick.ts';
-import { plural, shortList } from '../../model/text/durations.ts';
+import { isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { plural, shortList } from '../../model/text/phrases.ts';
 import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { loggedBackends } from '../signals/log-errors.ts';
@@ -114,7 +114,7 @@ const describeShortage = (
   // A server that starts is expected to be down, and has a finding of its own.
   if (backendInstances.some(({ verdict }) => verdict === 'starting')) return [];
   const failingInstances = backendInstances.filter(
-    (one) => isUnhealthy(one) || isOutOfReach(cluster, one.node),
+    (one) => isUnhealthy(one) || isNodeUnreachable(cluster, one.node),
   );
   return {
     role: failingInstances.length > 0 ? 'symptom' : role,
@@ -123,8 +123,8 @@ const describeShortage = (
     reason: { kind: 'warning', text, label: 'backend' },
     impact,
     sinceMs,
-    isOlder: sinceMs < cluster.facts.startedAtMs,
-    changed: { fromMs: sinceMs, toMs: sinceMs },
+    predatesConsole: sinceMs < cluster.facts.startedAtMs,
+    changeInterval: { fromMs: sinceMs, toMs: sinceMs },
     servedBy: failingInstances,
   };
 };

@@ -3,13 +3,13 @@
  * certificate that several services use is blamed on their nodes, and any other on its service.
  */
 
-import { certificateKey } from '../../facts/answer.ts';
+import { certificateKey } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { groupsOf, unanimous } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { suspectInstances } from '../../model/lookup.ts';
-import { groupsOf, unanimous } from '../../model/pick.ts';
 import type { TlsFailure } from '../../model/reason.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** The texts of each failure: a short reason, and the predicates for one certificate and for several. */
@@ -67,7 +67,7 @@ const describeCertificates = (badCertificates: readonly BadCertificate[], failur
     ...baseDetection,
     subjects: nodes.map(nodeSubject),
     services: instances.map((instance) => instance.service),
-    what: noun,
+    subjectLabel: noun,
     why: texts.label,
     priority: 'instance-down',
     mayBeLocal: true,

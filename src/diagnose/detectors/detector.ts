@@ -5,11 +5,11 @@
  */
 
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { FaultSeries } from '../../model/fault-series.ts';
 import type { Finding, FindingRole, Subject } from '../../model/finding.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { suspectInstances } from '../../model/lookup.ts';
-import type { FaultSeries } from '../../model/series.ts';
 import { steadyReason } from '../reasons/text.ts';
 import type { LogReader } from '../signals/log-errors.ts';
 import type { Proposal } from '../steps/proposal.ts';
@@ -31,7 +31,7 @@ export type SubjectNames = {
 /** A fixed text, or one that names the subjects. */
 export type Template = string | ((names: SubjectNames) => string);
 
-/** The fields that a detector may set itself. Each has a default, which `link/build.ts` derives from the subjects. */
+/** The fields that a detector may set itself. Each has a default, which `link/build-finding.ts` derives from the subjects. */
 type OptionalField =
   | 'variant'
   | 'verdict'
@@ -51,16 +51,16 @@ type OptionalField =
   | 'hasLoggedReason'
   | 'isHarmlessToOthers'
   | 'sinceMs'
-  | 'isOlder'
-  | 'changed'
-  | 'rhythm'
+  | 'predatesConsole'
+  | 'changeInterval'
+  | 'recurrence'
   | 'isRestartSeries';
 
 /** One problem, as one detector sees it. See `Finding` for the fields that they share. */
 export type Detection = Partial<Pick<Finding, OptionalField>> & {
   readonly subjects: readonly Subject[];
   /** The "chainfire" of "chainfire on node02". The default is the names of the subjects. */
-  readonly what?: string;
+  readonly subjectLabel?: string;
   /** Overrides the detector's `role` for this detection. Not for detectors of causes. */
   readonly role?: Exclude<FindingRole, 'cause'>;
   readonly summary?: Template;
@@ -105,7 +105,7 @@ type DetectorFlags = {
   /** The fault slows requests down, but makes none fail at once. */
   readonly onlyDelays?: true;
   /** The cause is only a log record, so the symptom that it explains keeps the headline. */
-  readonly isQuotation?: true;
+  readonly onlyQuotesLog?: true;
   /** The symptom is what users get, so its causes rank before all others. */
   readonly measuresUsers?: true;
   /** A unit or node is starting. That is not a fault, so incident reports omit it. */
@@ -133,7 +133,7 @@ type DetectorFlags = {
 };
 
 /** The public description of a kind of finding, from which docs/findings.md is generated. */
-export type Description = {
+export type DetectorDescription = {
   /** Appears in `status --json` and in the labels of metrics. */
   readonly kind: string;
   readonly title: string;
@@ -142,7 +142,7 @@ export type Description = {
 };
 
 export type Detector = DetectorFlags &
-  Description & {
+  DetectorDescription & {
     /** The default is `cause`. */
     readonly role?: FindingRole;
     /** Runs in every evaluation, so it must be fast on a healthy cluster. `series` holds the recent faults. */
@@ -188,7 +188,7 @@ export const instanceDetector = ({ matches, ...description }: InstanceRule): Det
 
 /** Makes a detector for a problem that the cluster has at most once. */
 export const singleDetector = (
-  description: Description,
+  description: DetectorDescription,
   role: FindingRole,
   detect: (cluster: ClusterHealth) => Partial<Detection> | undefined | false,
 ): Detector => ({

@@ -5,12 +5,12 @@
 
 import { instanceSubject } from '../../model/finding.ts';
 import { instancesAmong, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
-import { isActivating } from '../../model/unit.ts';
+import { isActivating } from '../../model/unit-state.ts';
 import type { DiagnosedFault } from '../health/diagnostics.ts';
-import { diagnosedFaultOf, triesTo } from '../health/diagnostics.ts';
+import { diagnosedFaultOf, testConnectionsTo } from '../health/diagnostics.ts';
 import { filteredText } from '../reasons/host-text.ts';
 import { actionStep } from '../steps/proposal.ts';
-import type { Description, Detector, Template } from './detector.ts';
+import type { Detector, DetectorDescription, Template } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
 /** Returns a short description of the fault, and the manual step that fixes it. */
@@ -53,7 +53,7 @@ const diagnosedFaults = oncePerCluster(
   (cluster) => new Map(suspectInstances(cluster).map((one) => [one, diagnosedFaultOf(one, cluster)])),
 );
 
-const detectorFor = (description: Description & Pick<DiagnosedFault, 'kind'>): Detector =>
+const detectorFor = (description: DetectorDescription & Pick<DiagnosedFault, 'kind'>): Detector =>
   instanceDetector({
     ...description,
     isInferred: true,
@@ -64,7 +64,7 @@ const detectorFor = (description: Description & Pick<DiagnosedFault, 'kind'>): D
       // A firewall that blocks only this host, and no other node, harms no other service.
       const isHarmlessToOthers =
         fault.kind === 'filtered' &&
-        triesTo(cluster, instance.node, fault.port).every((one) => one.isThrough);
+        testConnectionsTo(cluster, instance.node, fault.port).every((one) => one.isThrough);
       return {
         reason: undefined,
         why: problemText,

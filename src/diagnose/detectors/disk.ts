@@ -5,9 +5,9 @@
  */
 
 import type { ClusterHealth, NodeState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { instanceAt } from '../../model/lookup.ts';
-import { groupsOf } from '../../model/pick.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import { nearlyFullDisks, runsOnFaultyDisk, takesNoWrites } from '../health/host-faults.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -60,7 +60,7 @@ export const disk: Detector = {
         covers,
         reason,
         // A restart frees no space, and the service may fail to start on a full disk.
-        advice: ({ nodes }) => `${diskObstacle(reason)?.first}: ${nodes}`,
+        advice: ({ nodes }) => `${diskObstacle(reason)?.remedy}: ${nodes}`,
       };
       if (first.blamesInstances) return baseDetection;
       return {

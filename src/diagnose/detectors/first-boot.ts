@@ -7,16 +7,16 @@
 import { templateOf } from '../../logs/new-lines.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, NodeState, StepState } from '../../model/cluster.ts';
-import { type Finding, instanceSubject, stepSubject, subjectWord } from '../../model/finding.ts';
+import { type Group, groupsOf, unanimous } from '../../model/collections.ts';
+import { type Finding, instanceSubject, stepSubject, subjectShortName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSymptomStep, suspectInstances } from '../../model/lookup.ts';
-import { type Group, groupsOf, unanimous } from '../../model/pick.ts';
-import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { closure, serviceByName } from '../../model/topology/graph.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { serviceByName, transitiveClosure } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
-import { isIdle } from '../../model/unit.ts';
-import { joined } from '../reasons/row.ts';
+import { isIdle } from '../../model/unit-state.ts';
+import { joinWithCommas } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
 import { readFailureLog } from '../signals/log-errors.ts';
 import { actionStep, type Proposal } from '../steps/proposal.ts';
@@ -47,7 +47,10 @@ const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): D
   const baseDetection: Detection = {
     subjects: failures.map((one) => stepSubject(one.step, one.node)),
     reason: step.reason,
-    why: joined(reasonText(step.reason), waitingSteps[0] && `blocks ${plural(waitingSteps.length, 'step')}`),
+    why: joinWithCommas(
+      reasonText(step.reason),
+      waitingSteps[0] && `blocks ${plural(waitingSteps.length, 'step')}`,
+    ),
   };
   const isNeeded = failures.some(
     (one) => instanceAt(cluster, { service: service?.name ?? '', node: one.node })?.unmet === step.unit,
@@ -58,7 +61,7 @@ const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): D
     return { ...baseDetection, priority: 'not-joined', summary };
   }
   const effect = effectText(waitingSteps, service, cluster);
-  const summary: Template = ({ place }) => `${step.name} on ${place} ${joined(failure, effect)}.`;
+  const summary: Template = ({ place }) => `${step.name} on ${place} ${joinWithCommas(failure, effect)}.`;
   return { ...baseDetection, priority: 'minor', summary };
 };
 
@@ -127,7 +130,7 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
     ...instances.flatMap(({ service, left }) => (left ? { unit: unitOf(service), after: left.after } : [])),
   ];
   // Add the steps and instances that wait for those units, directly or indirectly.
-  const units = closure(
+  const units = transitiveClosure(
     directlyStopped.map(({ unit }) => unit),
     (stoppedUnit) => [
       ...steps.flatMap(({ unit, by }) => (by === stoppedUnit ? unit : [])),
@@ -147,7 +150,7 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
 };
 
 /** Reports everything that was left behind as one cause, which a start of each node's boot target repairs. */
-export const leftBehind: Detector = {
+export const stoppedWithDependency: Detector = {
   kind: 'left-behind',
   title: 'Stopped with a dependency',
   condition: 'A unit was stopped with one that it requires, and only that one was started again.',
@@ -168,14 +171,14 @@ export const leftBehind: Detector = {
     if (stoppedPerNode.length === 0) return [];
     const covers = stoppedPerNode.flatMap(({ instances }) => instances);
     const subjects = [...covers.map(instanceSubject), ...stoppedPerNode.flatMap(({ steps }) => steps)];
-    const [firstName = '', ...otherNames] = new Set(subjects.map(subjectWord));
+    const [firstName = '', ...otherNames] = new Set(subjects.map(subjectShortName));
     const restartedUnit = unanimous(stoppedPerNode.flatMap(({ after }) => after));
     const triggerText = restartedUnit === undefined ? '' : ` after ${unitLabel(restartedUnit)} restarted`;
     return [
       {
         subjects,
         covers,
-        what:
+        subjectLabel:
           otherNames.length === 0 ? firstName : `${firstName} and ${plural(otherNames.length, 'other unit')}`,
         reason: { kind: 'left-behind', of: 'service' },
         priority: stoppedPerNode.every(({ isHarmless }) => isHarmless) ? 'minor' : 'instance-down',

@@ -7,15 +7,20 @@ import type { Cluster, ClusterHealth, InstanceState, ServiceState } from '../../
 import type { Finding } from '../../model/finding.ts';
 import { instanceSubject, serviceSubject } from '../../model/finding.ts';
 import { instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoting } from '../../model/votes.ts';
 import { concurrentLeadersOf, splitIn } from '../health/split.ts';
 import { concurrentLeadersSentence } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { CUT_FIRST, LONE_LEADER, loneLeader, splitRemedy } from '../steps/alternatives.ts';
+import {
+  LONE_LEADER_REASON,
+  loneLeader,
+  PARTITION_FIRST_REASON,
+  splitRemedy,
+} from '../steps/alternatives.ts';
 import type { Proposal } from '../steps/proposal.ts';
-import { manualStep, tryRestart } from '../steps/proposal.ts';
+import { lastResortRestarts, manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 const roleSince = ({ raftSinceMs, sinceMs }: InstanceState): number => raftSinceMs ?? sinceMs;
@@ -67,16 +72,16 @@ const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] 
     const smallestFirst = instancesAmong(cluster, cause.subjects).toSorted(
       (a, b) => (a.clusterSize ?? 0) - (b.clusterSize ?? 0) || (a.raftSinceMs ?? 0) - (b.raftSinceMs ?? 0),
     );
-    return tryRestart(cause, cluster, smallestFirst.slice(0, 1));
+    return lastResortRestarts(cause, cluster, smallestFirst.slice(0, 1));
   }
   const leaders = nodes.flatMap((node) => instanceAt(cluster, { service, node }) ?? []);
   const isolatedLeader = loneLeader(service, cluster);
   return [
-    { ...manualStep({ ...cause, nodes }, cluster, splitRemedy(group), leaders), why: CUT_FIRST },
-    ...tryRestart(cause, cluster, isolatedLeader ? [isolatedLeader] : []).map((step) => ({
+    { ...manualStep({ ...cause, nodes }, cluster, splitRemedy(group), leaders), why: PARTITION_FIRST_REASON },
+    ...lastResortRestarts(cause, cluster, isolatedLeader ? [isolatedLeader] : []).map((step) => ({
       ...step,
-      why: LONE_LEADER,
-      brings: [],
+      why: LONE_LEADER_REASON,
+      restoredInstances: [],
     })),
   ];
 };
@@ -129,7 +134,7 @@ export const GROUP_DETECTORS: readonly Detector[] = [
         })),
     steps: (cause, cluster) => {
       const voters = cause.services.flatMap((name) => membersOf(cluster, name)).filter(isVoting);
-      return tryRestart(cause, cluster, voters.slice(0, 1));
+      return lastResortRestarts(cause, cluster, voters.slice(0, 1));
     },
   },
 ];

@@ -5,11 +5,11 @@
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Group } from '../../model/collections.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isUnhealthy, oncePerCluster } from '../../model/lookup.ts';
-import type { Group } from '../../model/pick.ts';
-import { groupsOf } from '../../model/pick.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
@@ -19,8 +19,8 @@ import { delaysOf, hasBaseline, instanceOfUnit, withInstances } from '../signals
 import { dependencyPaths } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
-import { nodeAtAddress, waitStates, waitsFor } from '../signals/waits.ts';
-import type { Description, Detection, Detector } from './detector.ts';
+import { hopsByAwaitedInstance, nodeAtAddress, waitStates } from '../signals/waits.ts';
+import type { Detection, Detector, DetectorDescription } from './detector.ts';
 
 const SLOWDOWN_FLAGS = { isCandidate: true, delaysCallers: true } as const;
 
@@ -42,7 +42,7 @@ const slowdownOf = (
   priority: 'instance-down',
   impact: 'Requests are delayed, or fail.',
   sinceMs,
-  changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
+  changeInterval: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
 });
 
 const ownerText = ({ owner }: UnitLimit): string =>
@@ -53,7 +53,7 @@ const ownerSuffix = (limit: UnitLimit): string =>
 
 const pidText = ({ value }: UnitLimit): string => (value === undefined ? '' : ` (process ${value})`);
 
-type LimitDescription = Description & {
+type LimitDescription = DetectorDescription & {
   readonly label: string;
   /** Continues the name of the service. */
   readonly predicate: (limit: UnitLimit) => string;
@@ -212,7 +212,7 @@ const CONNECTION_LIMIT =
 /** The server fails its checks, or keeps its clients waiting. */
 const isStruggling = (server: InstanceState, cluster: ClusterHealth): boolean =>
   isUnhealthy(server) ||
-  waitsFor(cluster).has(server) ||
+  hopsByAwaitedInstance(cluster).has(server) ||
   delaysOf(cluster).some(({ instance, source }) => instance === server && source !== 'errors');
 
 const mainClients = oncePerCluster((cluster) =>

@@ -4,17 +4,17 @@
  */
 
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { unanimous } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { isLinkUp, isOverdue, sshFailureOf } from '../../model/lookup.ts';
-import { unanimous } from '../../model/pick.ts';
-import type { OurSideFault } from '../../model/reason.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
-import { dependentsOf, isHard, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import { isOverdue, isSshUp, sshFailureOf } from '../../model/lookup.ts';
+import type { LocalFaultKind } from '../../model/reason.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { dependentsOf, isHardDependency, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { failingChecks } from '../health/diagnostics.ts';
-import { OTHERS_MAY_SEE, SLOW_LINK } from '../reasons/host-text.ts';
-import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
+import { SLOW_LINK, UNOBSERVABLE_IMPACT_TEXT } from '../reasons/host-text.ts';
+import { localFaultOfReason, reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** The values that the texts about one fault can mention. */
@@ -50,7 +50,7 @@ const correctPortAdvice = ({ service, nodesText }: TextValues) => ({
 });
 
 /** The texts for each kind of fault. `slow` needs none, because it leaves the instances healthy. */
-const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (values: TextValues) => Partial<Detection>>> = {
+const TEXTS: Readonly<Record<Exclude<LocalFaultKind, 'slow'>, (values: TextValues) => Partial<Detection>>> = {
   name: (values) => {
     const { hosts, nodesText, unchecked } = values;
     const problemText =
@@ -76,7 +76,7 @@ const TEXTS: Readonly<Record<Exclude<OurSideFault, 'slow'>, (values: TextValues)
     advice: `allow ssh to forward the checks to ${nodesText}`,
     adviceReason: detail,
     ...(isSshdSilent && {
-      what: 'sshd',
+      subjectLabel: 'sshd',
       why: 'no answer: it hangs, or its port is filtered',
       advice: `check sshd and the firewall of ${nodesText}`,
     }),
@@ -133,18 +133,19 @@ const textValuesOf = (instances: readonly InstanceState[], cluster: ClusterHealt
   const nodes = [...new Set(instances.map(({ node }) => node))];
   const checks = instances.flatMap((instance) => failingChecks(instance, cluster));
   const ports = [...new Set(checks.map(({ target }) => target.port))];
-  const [reason, lastResult] = [instances[0]?.reason, checks[0]?.last];
+  const reason = instances[0]?.reason;
+  const lastResult = checks[0]?.last;
   return {
-    nodesText: onNodes(nodes, cluster.nodes.size),
+    nodesText: nodesPhrase(nodes, cluster.nodes.size),
     service: serviceByName(topology, unanimous(instances.map(({ service }) => service)) ?? ''),
     unchecked: `${instances.length} ${instances.length === 1 ? 'instance is' : 'instances are'} not checked.`,
     hosts: [...new Set(checks.map(({ target }) => target.host))],
     onPorts: onPortsText(ports),
     failure: reasonText(reason?.kind === 'this-end' ? reason.because : undefined),
     detail: lastResult?.ok === false ? lastResult.failure.detail : '',
-    canUseSsh: nodes.every((node) => isLinkUp(cluster, node)) && lastResult?.fromNode === undefined,
+    canUseSsh: nodes.every((node) => isSshUp(cluster, node)) && lastResult?.fromNode === undefined,
     isSshdSilent: nodes
-      .map((node) => sshFailureOf(facts.links.get(node)))
+      .map((node) => sshFailureOf(facts.connections.get(node)))
       .every((failure) => failure?.kind === 'timeout' && !failure.atJump),
   };
 };
@@ -152,12 +153,12 @@ const textValuesOf = (instances: readonly InstanceState[], cluster: ClusterHealt
 /** Describes the impact. Healthy services that require the unchecked one suggest that it works, too. */
 const impactOf = (service: TextValues['service'], { topology, services }: ClusterHealth): string => {
   const healthyDependents = dependentsOf(topology, service?.name ?? '').filter(
-    (dependent) => isHard(dependent) && services.get(dependent.service)?.verdict === 'ok',
+    (dependent) => isHardDependency(dependent) && services.get(dependent.service)?.verdict === 'ok',
   );
   const titles = [
     ...new Set(healthyDependents.map((dependent) => serviceTitle(topology, dependent.service))),
   ];
-  if (titles.length === 0) return OTHERS_MAY_SEE;
+  if (titles.length === 0) return UNOBSERVABLE_IMPACT_TEXT;
   const relativeClause = titles.length === 1 ? 'which needs it, is' : 'which need it, are';
   return `${sentenceList(titles)}, ${relativeClause} healthy: no known outage.`;
 };
@@ -173,7 +174,7 @@ export const localFault: Detector = {
     const uncheckedInstances = [...cluster.instances.values()].filter(
       (instance) => instance.verdict === 'unknown' && !isOverdue(cluster, instance),
     );
-    return [...Map.groupBy(uncheckedInstances, ({ reason }) => ourSideFaultOf(reason))].flatMap(
+    return [...Map.groupBy(uncheckedInstances, ({ reason }) => localFaultOfReason(reason))].flatMap(
       ([fault, covers]) => {
         if (fault === undefined || fault === 'slow') return [];
         const values = textValuesOf(covers, cluster);

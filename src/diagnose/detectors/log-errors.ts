@@ -6,11 +6,11 @@
 
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { isUnhealthy, membersOf, suspectInstances } from '../../model/lookup.ts';
-import { activeMaintenance } from '../../model/maintenance.ts';
-import { groupsOf } from '../../model/pick.ts';
-import { plural } from '../../model/text/durations.ts';
+import { activeMaintenance } from '../../model/maintenance-windows.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import { delaysOf } from '../signals/delays.ts';
 import {
@@ -21,7 +21,7 @@ import {
   logErrorsOf,
 } from '../signals/log-errors.ts';
 import { failingRequests } from '../signals/requests.ts';
-import { readLog } from '../steps/proposal.ts';
+import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Whether another finding exists: requests fail or queue up, or a service fails on a node without maintenance. */
@@ -65,7 +65,7 @@ export const logErrors: Detector = {
         ...(role && { role, priority: 'log-errors', impact: 'The impact on users is not known.' }),
         subjects: firstPerNode.map(errorSubject),
         services: [service],
-        what: service,
+        subjectLabel: service,
         reason: { kind: 'warning', text: 'new errors in its log', label: 'errors', isFailing: isConfirmed },
         summary: ({ place }) =>
           byService.size === 1 || isConfirmed
@@ -73,8 +73,8 @@ export const logErrors: Detector = {
             : `${title} and ${plural(byService.size - 1, 'other service')} log new errors.`,
         isUnexplained: true,
         sinceMs,
-        isOlder: sinceMs <= cluster.facts.startedAtMs,
-        changed: { fromMs: sinceMs, toMs: sinceMs },
+        predatesConsole: sinceMs <= cluster.facts.startedAtMs,
+        changeInterval: { fromMs: sinceMs, toMs: sinceMs },
       };
     });
   },
@@ -88,7 +88,7 @@ export const loggedCause: Detector = {
   isCandidate: true,
   isInferred: true,
   isTransient: true,
-  isQuotation: true,
+  onlyQuotesLog: true,
   detect: (cluster) =>
     groupsOf(explainingErrors(cluster), ({ name }) => name).map((errors): Detection => {
       const { name, text, sinceMs } = errors[0];
@@ -98,14 +98,14 @@ export const loggedCause: Detector = {
       return {
         subjects: instances.map(instanceSubject),
         services: [name],
-        what: `logged by ${name}`,
+        subjectLabel: `logged by ${name}`,
         why: 'new error',
         log: messageOf(text),
         summary: ({ place }) => `${serviceTitle(cluster.topology, name)} fails with a new error on ${place}.`,
-        advice: readLog(instances),
+        advice: readLogAdvice(instances),
         sinceMs,
-        isOlder: sinceMs <= cluster.facts.startedAtMs,
-        changed: { fromMs: sinceMs, toMs: sinceMs },
+        predatesConsole: sinceMs <= cluster.facts.startedAtMs,
+        changeInterval: { fromMs: sinceMs, toMs: sinceMs },
       };
     }),
 };

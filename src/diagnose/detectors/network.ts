@@ -5,9 +5,9 @@ import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, instancesAmong, suspectInstances } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { isOpenAt, unitDiagnosticsOf, unreachedBy } from '../health/diagnostics.ts';
+import { isOpenAt, unitDiagnosticsOf, unreachablePartnersOf } from '../health/diagnostics.ts';
 import { filteredText, hostFaultText } from '../reasons/host-text.ts';
-import { tryRestart } from '../steps/proposal.ts';
+import { lastResortRestarts } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Connections from a node to an instance that get no answer. */
@@ -36,7 +36,11 @@ const isHostSilent = ({ facts: { processStats } }: ClusterHealth, from: NodeName
 /** The failing flows to the instance, from other nodes' socket tables, and from it, from its node's diagnostics. */
 const failingFlowsOf = (instance: InstanceState, cluster: ClusterHealth): readonly FailingFlow[] => {
   const { reason, node } = instance;
-  const outgoing = unreachedBy(instance, cluster).map((flow) => ({ ...flow, from: node, isWholeNode: true }));
+  const outgoing = unreachablePartnersOf(instance, cluster).map((flow) => ({
+    ...flow,
+    from: node,
+    isWholeNode: true,
+  }));
   if (reason?.kind !== 'unheard') return outgoing;
   const incoming = reason.from.map((from) => ({
     from,
@@ -146,7 +150,7 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
       ).map((partition) => describePartition(partition, cluster)),
     // A hung server with a full accept queue looks like a firewall until its node's diagnostics arrive.
     steps: (cause, cluster) =>
-      tryRestart(
+      lastResortRestarts(
         cause,
         cluster,
         instancesAmong(cluster, cause.subjects).filter(

@@ -3,19 +3,20 @@
  * shuts down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause.
  */
 
-import { kindOf } from '../../model/checks/kinds.ts';
+import { checkKindOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { nodeSubject } from '../../model/finding.ts';
 import type { ScarceResource } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOn, isOverdue } from '../../model/lookup.ts';
-import { formatLatency, plural } from '../../model/text/durations.ts';
-import { allNodes, onNodes } from '../../model/text/name-lists.ts';
-import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { allNodesPhrase, nodesPhrase } from '../../model/text/name-lists.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { shortestTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import { tightestQuorum } from '../health/rollup.ts';
-import { hostFaultText, OTHERS_MAY_SEE, SLOW_LINK } from '../reasons/host-text.ts';
+import { hostFaultText, SLOW_LINK, UNOBSERVABLE_IMPACT_TEXT } from '../reasons/host-text.ts';
 import type { Proposal } from '../steps/proposal.ts';
 import { manualStep } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -43,14 +44,20 @@ const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
         ? `${nodes[0]?.name} is unreachable, and it is the only node.`
         : `All ${nodes.length} nodes are unreachable.`;
     return [
-      { ...baseDetection, priority: 'no-contact', summary, impact: OTHERS_MAY_SEE, overridesMatrix: true },
+      {
+        ...baseDetection,
+        priority: 'no-contact',
+        summary,
+        impact: UNOBSERVABLE_IMPACT_TEXT,
+        overridesMatrix: true,
+      },
     ];
   }
   const quorum = tightestQuorum(cluster);
   const affectedText = instanceCount === 0 ? '' : `, which affects ${plural(instanceCount, 'instance')}`;
   const quorumText = quorum === undefined ? '' : ` Quorum holds, ${quorum.votes} of ${quorum.expected}.`;
   // The node was lost before its services could be discovered, and it may have been the only one to run some.
-  const isUndiscovered = instanceCount === 0 && cluster.topology.isFound;
+  const isUndiscovered = instanceCount === 0 && cluster.topology.isDiscovered;
   return [
     {
       ...baseDetection,
@@ -119,7 +126,7 @@ const failingChecksOn = (nodes: readonly NodeName[], { facts }: ClusterHealth): 
 
 /** The ports of these checks as a firewall rule names them: "tcp 2379, 8080, udp 5353". */
 const portsText = (checks: readonly CheckFacts[]): string =>
-  [...Map.groupBy(checks, ({ target }) => kindOf(target.spec).protocol)]
+  [...Map.groupBy(checks, ({ target }) => checkKindOf(target.spec).protocol)]
     .map(([protocol, group]) => {
       const ports = [...new Set(group.map(({ target }) => target.port))].toSorted((a, b) => a - b);
       return `${protocol} ${ports.join(', ')}`;
@@ -138,7 +145,7 @@ const timeoutTexts = (
   const overdueCount = nodes.reduce((sum, { overdue }) => sum + (overdue?.checks ?? 0), 0);
   const checkCount = plural(overdueCount, 'check');
   const instanceChecks = instances.flatMap(({ checks }) => checks);
-  const timeout = formatLatency(leastTimeoutMs(instanceChecks, cluster.facts, cluster.options));
+  const timeout = formatLatency(shortestTimeoutMs(instanceChecks, cluster.facts, cluster.options));
   // A node's kernel accepts a connection even if the service does not answer.
   const connectedCount = failingChecks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
   const evidence = [
@@ -179,9 +186,9 @@ const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
       ...(isFaultOfThisHost && {
         verdict: 'unknown',
         variant: 'silence',
-        where: allNodes(nodes.length),
+        where: allNodesPhrase(nodes.length),
         why: SLOW_LINK,
-        impact: OTHERS_MAY_SEE,
+        impact: UNOBSERVABLE_IMPACT_TEXT,
         adviceReason: 'every check starts on this host',
       }),
     },
@@ -189,7 +196,7 @@ const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
 };
 
 const timeoutSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
-  const nodesText = onNodes(cause.nodes, cluster.nodes.size);
+  const nodesText = nodesPhrase(cause.nodes, cluster.nodes.size);
   const firewall = manualStep(cause, cluster, `check the firewall in front of ${nodesText}`, []);
   const timeout = manualStep(cause, cluster, 'raise poll.timeout, if the link is always slow', []);
   return [

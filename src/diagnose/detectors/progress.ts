@@ -8,12 +8,13 @@ import type { ClusterHealth, InstanceState, Verdict } from '../../model/cluster.
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, instancesOf, membersOf } from '../../model/lookup.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
-import { listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { listNodes, nodesPhrase } from '../../model/text/name-lists.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import { mainServices, serviceTitle, startedAfter } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isInactive, isMissing } from '../../model/unit.ts';
+import { isInactive, isMissing } from '../../model/unit-state.ts';
 import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import type { Detection, Detector } from './detector.ts';
@@ -48,7 +49,7 @@ const mostAwaited = (
 const formingText = ({ topology, services }: ClusterHealth): string | undefined => {
   const quorum = [...services.values()].find(
     ({ quorum, verdict }) =>
-      quorum && !quorum.everHeld && (quorum.standing === 'forming' || verdict === 'starting'),
+      quorum && !quorum.everHeld && (quorum.status === 'forming' || verdict === 'starting'),
   )?.quorum;
   if (quorum === undefined) return undefined;
   const { service, votes, expected, needed } = quorum;
@@ -78,7 +79,7 @@ const startingText = (
     const startingNodes = startingInstances.flatMap(({ service, node }) =>
       service === mainInstance.service ? node : [],
     );
-    return `${title} is ${mainInstance.verdict} on ${onNodes(startingNodes, instancesOf(cluster, mainInstance.service).length)}`;
+    return `${title} is ${mainInstance.verdict} on ${nodesPhrase(startingNodes, instancesOf(cluster, mainInstance.service).length)}`;
   }
   return isOneNode
     ? `${title} and ${startingInstances.length - 1} more are starting on ${mainInstance.node}`
@@ -104,14 +105,15 @@ const startingUp = (cluster: ClusterHealth): Partial<Detection> | undefined => {
 
 /** Says why the state of some instances or nodes is not known. */
 const missingDataText = (cluster: ClusterHealth, unreadNodes: readonly NodeName[]): string => {
-  const { nodes, counts, dataAgeMs, oldMs } = cluster;
+  const { nodes, counts, dataAgeMs, oldestOutdatedAgeMs } = cluster;
   const instances = [...cluster.instances.values()];
   const staleCount = instances.filter((instance) => instance.stale).length;
   const silentNodes = new Set(
     instances.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? node : [])),
   );
   const checkingText = `Checking ${plural(nodes.size, 'node')}`;
-  if (oldMs !== undefined) return `The state is not known: the answers are up to ${formatAge(oldMs)} old.`;
+  if (oldestOutdatedAgeMs !== undefined)
+    return `The state is not known: the answers are up to ${formatAge(oldestOutdatedAgeMs)} old.`;
   if (instances.length === 0) return 'No service is assigned to any node.';
   if (instances.every(({ ageMs }) => ageMs === undefined)) return `${checkingText} …`;
   if (staleCount === instances.length)
@@ -154,7 +156,7 @@ const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefin
   const opening =
     names.length === nodes.size && nodes.size > 1
       ? 'No node can be read over ssh'
-      : `${onNodes(names, nodes.size)} cannot be read over ssh`;
+      : `${nodesPhrase(names, nodes.size)} cannot be read over ssh`;
   return {
     subjects: names.map(nodeSubject),
     verdict: 'unknown',
@@ -186,10 +188,10 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
   const { topology, facts, atMs } = cluster;
   const nodeCount = plural(cluster.nodes.size, 'node');
   const count = watchedServices(cluster).length;
-  if (topology.isAsking)
+  if (topology.isProbingPorts)
     return `${plural(count, 'service')} on ${nodeCount}: all units run. Checking their ports …`;
   if (count === 0) return `No service runs on ${nodeCount}, apart from the operating system.`;
-  const awaitsJournal = [...facts.links].some(([node, connection]) => {
+  const awaitsJournal = [...facts.connections].some(([node, connection]) => {
     // Checks answer before ssh has logged in. Waiting avoids a "healthy" that the journal contradicts a moment later.
     const isFirstLogin =
       connection.state === 'connecting' && connection.after === undefined && connection.goneMs === undefined;

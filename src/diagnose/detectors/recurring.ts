@@ -4,27 +4,27 @@
  * episodes, so the verdict does not flicker. During an episode, `link/recurrence.ts` joins it with the present cause.
  */
 
-import { ourTimeAt } from '../../facts/node-clock.ts';
+import { localTimeAt } from '../../facts/node-clock.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { FaultSeries } from '../../model/fault-series.ts';
+import {
+  AFTER_BOOT_GRACE_MS,
+  BOOT_SERIES_KEY,
+  EPISODES_TO_RECUR,
+  episodeIntervalMs,
+  hasSeriesEnded,
+  MAX_EPISODE_GAP_MS,
+  seriesQuietMs,
+} from '../../model/fault-series.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import { logLinesOn, membersOf, unitOn } from '../../model/lookup.ts';
 import type { CrashSeries, LogLine } from '../../model/observation.ts';
-import type { FaultSeries } from '../../model/series.ts';
-import {
-  APART_MS,
-  BOOT_MS,
-  BOOTS,
-  EPISODES_TO_RECUR,
-  everyMsOf,
-  hasEnded,
-  quietMsOf,
-} from '../../model/series.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../model/unit.ts';
-import { wentTogether } from '../health/unit-verdict.ts';
-import { failedText } from '../reasons/units.ts';
+import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../model/unit-state.ts';
+import { stoppedAtSameTime } from '../health/unit-verdict.ts';
+import { failedText } from '../reasons/unit-reasons.ts';
 import { READ_LOG } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
@@ -42,11 +42,11 @@ const withJournal = (crashes: CrashSeries, lines: readonly LogLine[]): CrashSeri
   const end = crashes.end ?? { result: last.result };
   // The present series begins after the last long pause between two failures.
   const seriesStart = failures.findLastIndex(
-    ({ atMs }, index) => atMs - (failures[index - 1]?.atMs ?? 0) > APART_MS,
+    ({ atMs }, index) => atMs - (failures[index - 1]?.atMs ?? 0) > MAX_EPISODE_GAP_MS,
   );
   const seriesFailures = failures.slice(seriesStart);
   // The fetched lines may be too few to reach back to the earlier crashes.
-  if (seriesFailures.length === 1 && last.atMs - (lines[0]?.atMs ?? 0) <= APART_MS)
+  if (seriesFailures.length === 1 && last.atMs - (lines[0]?.atMs ?? 0) <= MAX_EPISODE_GAP_MS)
     return { ...crashes, end };
   return {
     ...crashes,
@@ -63,9 +63,11 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: ClusterHealth) => {
   const crashes = withJournal(unit.crashes, logLinesOn(cluster, node, unit.unit));
   const upMs = elapsedOnNode(snapshot, unit.activeEnterMs, cluster.atMs) ?? 0;
   const hasEnded =
-    !isCrashing(unit) && (crashes.lastMs < BOOT_MS || upMs >= quietMsOf(everyMsOf(crashes) ?? crashes.gapMs));
+    !isCrashing(unit) &&
+    (crashes.lastMs < AFTER_BOOT_GRACE_MS ||
+      upMs >= seriesQuietMs(episodeIntervalMs(crashes) ?? crashes.gapMs));
   const clock = cluster.facts.clocks.get(node) ?? [];
-  const lastCrashMs = ourTimeAt(clock, crashes.lastMs);
+  const lastCrashMs = localTimeAt(clock, crashes.lastMs);
   if (crashes.count < RESTARTS_TO_LOOP || hasEnded || lastCrashMs === undefined) return undefined;
   const lastMs = Math.min(lastCrashMs, cluster.atMs);
   // In whole seconds, so that the cause stays the same from one reading of the node's clock to the next.
@@ -100,15 +102,20 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
   cluster.inventory.nodes.flatMap(({ name: node }) =>
     [...(cluster.facts.restarts.get(node)?.series ?? [])].flatMap(([key, recurrence]): FaultSeries | [] => {
       const { count, firstMs = 0, lastMs, after } = recurrence;
-      const quietMs = Math.max(quietMsOf(everyMsOf(recurrence)), key === BOOTS ? APART_MS : 0);
+      const quietMs = Math.max(
+        seriesQuietMs(episodeIntervalMs(recurrence)),
+        key === BOOT_SERIES_KEY ? MAX_EPISODE_GAP_MS : 0,
+      );
       if (count < EPISODES_TO_RECUR || cluster.atMs - lastMs >= quietMs) return [];
       const series = { count, firstMs, lastMs, kind: 'recurring', nodes: [node] };
-      if (key === BOOTS) return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
-      const [service, unit] = [serviceByUnit(cluster.topology, key), unitOn(cluster, node, key)];
+      if (key === BOOT_SERIES_KEY)
+        return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
+      const service = serviceByUnit(cluster.topology, key);
+      const unit = unitOn(cluster, node, key);
       if (!service || !unit || service.job || unit.triggers || lastMs - firstMs > ROUTINE_MS) return [];
       // systemd restarts a unit with those that it requires.
       const requiredUnits = service.requires.flatMap((name) => unitOn(cluster, node, name) ?? []);
-      if (requiredUnits.some((other) => wentTogether(unit, other))) return [];
+      if (requiredUnits.some((other) => stoppedAtSameTime(unit, other))) return [];
       const subjects = [instanceSubject({ service: service.name, node })];
       const description = `it is restarted${after ? `, each time just after ${unitLabel(after)} starts` : ''}`;
       return { ...series, subjects, services: [service.name], why: description };
@@ -126,7 +133,7 @@ const describeSeries = (series: FaultSeries, cluster: ClusterHealth): Detection 
     where: location,
     why,
     episodeKind: kind,
-    rhythm: { count, firstMs, lastMs },
+    recurrence: { count, firstMs, lastMs },
     sinceMs: firstMs ?? lastMs,
     priority: 'minor',
     summary: `${location} fails repeatedly: ${why}.`,
@@ -145,7 +152,7 @@ export const recurring: Detector = {
   suggestsUndo: true,
   detect: (cluster, history) => {
     const recurringSeries = history.filter(
-      (series) => series.count >= EPISODES_TO_RECUR && !hasEnded(series, cluster.atMs),
+      (series) => series.count >= EPISODES_TO_RECUR && !hasSeriesEnded(series, cluster.atMs),
     );
     // Without fresh data, it is not known whether the fault is absent at the moment.
     const isObserved = ({ services }: FaultSeries): boolean =>

@@ -3,28 +3,34 @@
  * runs twice, it is slow, it rejects new connections, or it fails its health checks.
  */
 
-import { namedFault } from '../../facts/answer.ts';
+import { statusFaultOf } from '../../facts/health-response.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { instancesAmong, isSystemdSilent, suspectInstances } from '../../model/lookup.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import { isUp } from '../../model/unit.ts';
-import { showsOwnFault } from '../health/blocked.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { showsDirectFault } from '../health/blocked.ts';
 import { isLostPage, isRefusal } from '../health/check-verdict.ts';
 import { failingFronts } from '../health/front-checks.ts';
 import { readRunningLog } from '../signals/log-errors.ts';
 import { withObstacles } from '../steps/obstacles.ts';
 import type { Proposal } from '../steps/proposal.ts';
-import { actionStep, instancesText, manualStep, manualStepOn, tryRestart } from '../steps/proposal.ts';
+import {
+  actionStep,
+  instancesText,
+  lastResortRestarts,
+  manualStep,
+  manualStepOn,
+} from '../steps/proposal.ts';
 import type { Detector } from './detector.ts';
 import { instanceDetector } from './detector.ts';
 
 /** The remedy for a known fault, which takes the place of a restart; undefined if there is none. */
 const remedyFor = ({ reason, unit }: InstanceState): string | undefined => {
-  if (reason?.kind !== 'stalled') return namedFault(reason)?.remedy;
+  if (reason?.kind !== 'stalled') return statusFaultOf(reason)?.remedy;
   return isUp(unit)
     ? 'remove RemainAfterExit=yes, and stop it'
     : 'give its timer a next time, with OnCalendar= or OnActiveSec=';
@@ -41,7 +47,7 @@ const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
       );
   }
   return [...Map.groupBy(subjectInstances, remedyFor)].flatMap(([remedy, instances]) => {
-    if (remedy === undefined) return withObstacles(cluster, tryRestart(cause, cluster, instances));
+    if (remedy === undefined) return withObstacles(cluster, lastResortRestarts(cause, cluster, instances));
     const nodes = instances.map(({ node }) => node);
     return manualStep({ ...cause, nodes }, cluster, `${remedy}: ${instancesText(instances)}`, instances);
   });
@@ -49,7 +55,7 @@ const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
 
 /** In rescue mode, systemd has stopped everything including its own bus, so all services refuse connections. */
 const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string | undefined => {
-  const connection = cluster.nodes.get(node)?.link;
+  const connection = cluster.nodes.get(node)?.connection;
   if (connection?.state !== 'failed' || !isSystemdSilent(connection)) return undefined;
   // A single service may as well have failed by itself, on a host that has no systemd.
   const failingInstances = suspectInstances(cluster).filter((instance) => instance.node === node);
@@ -130,7 +136,7 @@ export const CHECK_DETECTORS: readonly Detector[] = [
         ...(lost && lost.sinceMs < cluster.facts.startedAtMs && { brokeAtMs: lost.sinceMs }),
         mayBeEffect: true,
         // A load balancer's status table or log says why a backend is down. A failing page gives no reason.
-        isUnexplained: reason.kind !== 'answer' || isRefusal(reason),
+        isUnexplained: reason.kind !== 'response' || isRefusal(reason),
         advice: ({ nodes }) => `check the servers behind ${instance.service} on ${nodes}`,
       };
     },
@@ -153,7 +159,8 @@ export const CHECK_DETECTORS: readonly Detector[] = [
     isTransient: true,
     matches: (instance, cluster) => {
       const obstacle = rescueObstacle(instance, cluster);
-      const isExplained = obstacle !== undefined || namedFault(instance.reason) || showsOwnFault(instance);
+      const isExplained =
+        obstacle !== undefined || statusFaultOf(instance.reason) || showsDirectFault(instance);
       return { obstacle, isUnexplained: !isExplained };
     },
     inspect: readRunningLog,

@@ -3,15 +3,15 @@
  * the service's callers get, such as a lost quorum, and are linked to the causes of its failing members afterwards.
  */
 
-import { namedFault, suffersForPeer } from '../../facts/answer.ts';
+import { isCausedByPeer, statusFaultOf } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState, QuorumState, ServiceState } from '../../model/cluster.ts';
+import { unanimous } from '../../model/collections.ts';
 import { serviceSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
-import { unanimous } from '../../model/pick.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import { isNotServing, isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
@@ -41,7 +41,7 @@ const quorumLost = (
     votes + unwatchedCount + unknownMembers.filter((one) => isVoter(one) && !isVoting(one)).length;
   // Members that are not observed may vote, so the exact number of votes is not always known.
   const count = possibleVotes > votes && possibleVotes < needed ? `at most ${possibleVotes}` : votes;
-  const explanation = unanimous(members.filter(isVoting).map(({ reason }) => namedFault(reason)?.means));
+  const explanation = unanimous(members.filter(isVoting).map(({ reason }) => statusFaultOf(reason)?.means));
   return {
     priority: 'quorum-lost',
     summary:
@@ -77,7 +77,7 @@ const otherMembersText = (members: readonly InstanceState[], namedNodes: readonl
   if (otherMembers.length === 0) return '';
   const nodes = otherMembers.map(({ node }) => node);
   const explanation = unanimous(otherMembers.map((member) => shortText(steadyReason(member))));
-  return ` It is also unavailable on ${onNodes(nodes, members.length)}${explanation ? `: ${explanation}` : ''}.`;
+  return ` It is also unavailable on ${nodesPhrase(nodes, members.length)}${explanation ? `: ${explanation}` : ''}.`;
 };
 
 /** Describes a service of which no member serves its callers. */
@@ -87,18 +87,18 @@ const noMemberServes = (
   members: readonly InstanceState[],
 ): LossDescription => {
   const failsOn = (nodes: readonly NodeName[], reason: Reason | undefined): string =>
-    `${title} fails on ${onNodes(nodes, members.length)}: ${reasonText(reason)}.`;
+    `${title} fails on ${nodesPhrase(nodes, members.length)}: ${reasonText(reason)}.`;
   // The other members may be healthy, like the replicas of a primary that accepts no changes.
   const refusingMembers = members.filter(reportsRefusal);
   if (refusingMembers.length > 0) {
-    const faultyMembers = refusingMembers.filter((member) => !suffersForPeer(member));
+    const faultyMembers = refusingMembers.filter((member) => !isCausedByPeer(member));
     const { reason, nodes } = mainReasonOf(faultyMembers.length > 0 ? faultyMembers : refusingMembers);
     return { summary: failsOn(nodes, soleCheckReason(reason)) };
   }
   const failingFront = members.every(isRefusing) ? undefined : frontFailingEverywhere(members);
   if (failingFront !== undefined) {
     const runningNodes = members.flatMap(({ node, verdict }) => (verdict === 'degraded' ? node : []));
-    const impact = `Requests through ${title} fail${failingFront.front === 'page' ? '' : ' for that backend'}.`;
+    const impact = `Requests through ${title} fail${failingFront.clientFailure === 'page' ? '' : ' for that backend'}.`;
     return { summary: failsOn(runningNodes, failingFront.reason), impact, overridesMatrix: true };
   }
   const downMembers = members.filter(({ verdict }) => verdict === 'down');
@@ -110,14 +110,14 @@ const noMemberServes = (
     summary: ({ obstacle }) => {
       const nodes = obstacle === undefined ? nodesWithReason : failingMembers.map(({ node }) => node);
       const othersText = otherMembersText(members, nodes);
-      return `${title} ${predicate} on ${onNodes(nodes, members.length)}: ${obstacle ?? explanation}.${othersText}`;
+      return `${title} ${predicate} on ${nodesPhrase(nodes, members.length)}: ${obstacle ?? explanation}.${othersText}`;
     },
   };
 };
 
 /** Describes a group of which only standbys serve; undefined for any other. */
 const primaryLost = (title: string, instances: readonly InstanceState[], cluster: ClusterHealth) => {
-  const members = instances.map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) }));
+  const members = instances.map((one) => ({ ...one, unreachable: isNodeUnreachable(cluster, one.node) }));
   if (!isPrimaryLost(members)) return undefined;
   const lostMembers = members.filter(isNotServing);
   const primaries = lostMembers.filter(({ fixedRole }) => fixedRole !== 'standby');
@@ -139,7 +139,7 @@ const describeLoss = (service: ServiceState, cluster: ClusterHealth): LossDescri
   const leaders = concurrentLeadersOf(service);
   // An outage counts as degraded while the configured user requests succeed. Two leaders lose data even then.
   const severity = leaders.length === 0 && doRequestsWork(cluster) ? 'degraded' : 'down';
-  if (quorum?.standing === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
+  if (quorum?.status === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
   if (leaders.length > 0) return { verdict: severity, ...twoLeaders(title, leaders, service) };
   const loss = primaryLost(title, members, cluster) ?? noMemberServes(service, title, members);
   return { verdict: severity, priority: 'service-down', ...loss };

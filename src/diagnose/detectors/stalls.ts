@@ -4,30 +4,30 @@
  * instance, and the end of such a chain is the bottleneck.
  */
 
-import { namedFault } from '../../facts/answer.ts';
+import { statusFaultOf } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Group } from '../../model/collections.ts';
+import { groupsOf } from '../../model/collections.ts';
+import type { FaultSeries } from '../../model/fault-series.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import type { Group } from '../../model/pick.ts';
-import { groupsOf } from '../../model/pick.ts';
-import type { FaultSeries } from '../../model/series.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import { mayLackPartner } from '../health/diagnostics.ts';
+import { mayHaveUnreachablePartner } from '../health/diagnostics.ts';
 import { type Delay, delaysOf } from '../signals/delays.ts';
 import { readRunningLog } from '../signals/log-errors.ts';
 import {
-  awaitedText,
+  awaitedPeerText,
   DNS_PORT,
   type Hop,
+  hopsByAwaitedInstance,
   hopsText,
   localBackends,
   runsContainers,
   SEVERE_WAIT_MS,
   waitStates,
-  waitsFor,
 } from '../signals/waits.ts';
-import { tryRestart } from '../steps/proposal.ts';
+import { lastResortRestarts } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** A stall is mentioned for this many ms after its end, because workers that time out together empty the queue. */
@@ -58,7 +58,7 @@ const baseDetection = (instances: readonly InstanceState[], cluster: ClusterHeal
     priority: 'instance-down',
     impact: 'Requests wait, and may time out.',
     sinceMs,
-    changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
+    changeInterval: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
   };
 };
 
@@ -73,7 +73,7 @@ const adviceFor = ({ from, to, wait }: Hop, peerText: string): string => {
 const describeWait = (hops: Group<Hop>, cluster: ClusterHealth): Detection => {
   const [first] = hops;
   const callers = hops.map(({ from }) => from);
-  const peerText = awaitedText(first, cluster);
+  const peerText = awaitedPeerText(first, cluster);
   const instances = first.to ? [first.to] : callers;
   return {
     ...baseDetection(instances, cluster),
@@ -120,7 +120,7 @@ const describeEndedStall = (
 
 /** An instance that refuses connections or names its fault is described better by its checks. */
 const onlyHangs = (instance: InstanceState): boolean =>
-  instance.verdict === 'ok' || (mayLackPartner(instance) && !namedFault(instance.reason));
+  instance.verdict === 'ok' || (mayHaveUnreachablePartner(instance) && !statusFaultOf(instance.reason));
 
 /** The same service is seen to wait on another node, so the readings have probably only missed its wait here. */
 const waitsElsewhere = (bottleneck: InstanceState, cluster: ClusterHealth): boolean => {
@@ -136,7 +136,7 @@ const waitsElsewhere = (bottleneck: InstanceState, cluster: ClusterHealth): bool
 };
 
 const presentStalls = (cluster: ClusterHealth): readonly Detection[] => {
-  const hopsByTarget = waitsFor(cluster);
+  const hopsByTarget = hopsByAwaitedInstance(cluster);
   const bottlenecks = [...waitStates(cluster)].flatMap(([instance, { hops }]) =>
     hops.length === 0 && onlyHangs(instance) ? instance : [],
   );
@@ -179,5 +179,5 @@ export const stalledService: Detector = {
   },
   inspect: readRunningLog,
   steps: (cause, cluster) =>
-    cause.advice ? [] : tryRestart(cause, cluster, instancesAmong(cluster, cause.subjects)),
+    cause.advice ? [] : lastResortRestarts(cause, cluster, instancesAmong(cluster, cause.subjects)),
 };

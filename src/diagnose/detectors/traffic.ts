@@ -7,7 +7,8 @@ import { isServerError } from '../../logs/access/outcome.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
-import { formatClock, formatRate, formatShare } from '../../model/text/durations.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { FailingRequests } from '../signals/requests.ts';
@@ -20,7 +21,7 @@ import {
   OUTAGE_SHARE,
   trafficByService,
 } from '../signals/requests.ts';
-import { readLog } from '../steps/proposal.ts';
+import { readLogAdvice } from '../steps/proposal.ts';
 import type { Detection, Detector } from './detector.ts';
 
 /** Failures of at least this share of an instance's requests in 30 s are reported before they are known to last. */
@@ -41,11 +42,11 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
     priority: 'no-contact',
     summary: `${failingRequestsText(failing, cluster)}.`,
     reason: { kind: 'warning', text: `${formatShare(share)} ${label}`, label },
-    advice: readLog(instances),
+    advice: readLogAdvice(instances),
     isUnexplained: true,
     sinceMs,
-    isOlder: sinceMs < cluster.facts.startedAtMs,
-    changed: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
+    predatesConsole: sinceMs < cluster.facts.startedAtMs,
+    changeInterval: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
     servedBy: instances,
   };
 };
@@ -73,8 +74,8 @@ const describeFirstErrors = (cluster: ClusterHealth): readonly Detection[] =>
   (failingRequests(cluster).length > 0 ? [] : instanceTraffic(cluster)).flatMap((traffic) => {
     const { instance, atMs, failedShare } = traffic;
     const errors = traffic.failures.filter(
-      ({ standing, outcome, isSurprising, lastMs }) =>
-        standing === 'suspected' && isSurprising && isServerError(outcome) && atMs - lastMs < INTERVAL_MS,
+      ({ novelty, outcome, isSurprising, lastMs }) =>
+        novelty === 'suspected' && isSurprising && isServerError(outcome) && atMs - lastMs < INTERVAL_MS,
     );
     if (errors.length === 0 || failedShare < MIN_REPORTED_SHARE) return [];
     const location = `${serviceTitle(cluster.topology, instance.service)} on ${instance.node}`;
@@ -91,10 +92,10 @@ const describeFirstErrors = (cluster: ClusterHealth): readonly Detection[] =>
 const describeOtherErrors = (cluster: ClusterHealth): readonly Detection[] =>
   instanceTraffic(cluster).flatMap(({ instance, failures, failedShare }): Detection | [] => {
     const errors = failures.filter(
-      ({ standing, outcome }) => standing !== 'suspected' && isServerError(outcome),
+      ({ novelty, outcome }) => novelty !== 'suspected' && isServerError(outcome),
     );
     if (errors.length === 0 || failingRequests(cluster).length > 0) return [];
-    const mitigation = errors.some(({ standing }) => standing === 'extra')
+    const mitigation = errors.some(({ novelty }) => novelty === 'extra')
       ? 'the usual requests still succeed'
       : 'the log shows no earlier success';
     const text = failuresText(errors);

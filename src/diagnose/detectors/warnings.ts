@@ -3,23 +3,23 @@
  * "healthy". A notice is displayed below the header. Neither changes the result of an action, or notifies anybody.
  */
 
-import { certificateNames } from '../../facts/answer.ts';
+import { lagText } from '../../facts/console-lag.ts';
 import { claimsIn } from '../../facts/fold-facts.ts';
-import { nodeTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
-import { lagText } from '../../facts/own-lag.ts';
+import { certificateNames } from '../../facts/health-response.ts';
+import { CLOCK_UNCERTAINTY_MS, nodeTimeAt } from '../../facts/node-clock.ts';
 import { messageOf } from '../../logs/message.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { gapSentence } from '../../model/blind-spot.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { checkedContainer } from '../../model/inside.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { oncePerCluster } from '../../model/lookup.ts';
 import type { Certificate, UnitFacts } from '../../model/observation.ts';
-import { listNames, onNodes } from '../../model/text/name-lists.ts';
+import { listNames, nodesPhrase } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import { hasFailed, isActivating, isDownForGood, isLooping, isUp } from '../../model/unit.ts';
+import { checkedContainer } from '../../model/unit-internals.ts';
+import { hasFailed, isActivating, isDownForGood, isInRestartLoop, isUp } from '../../model/unit-state.ts';
 import { hasBootGrace } from '../health/power.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { sshFailures, sshFailureText } from '../reasons/ssh-text.ts';
@@ -27,7 +27,7 @@ import { reasonText } from '../reasons/text.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
 import { stoppedProgramLines } from '../signals/programs.ts';
 import { instanceWarning } from '../steps/start-warnings.ts';
-import type { Description, Detection, Detector, Template } from './detector.ts';
+import type { Detection, Detector, DetectorDescription, Template } from './detector.ts';
 import { singleDetector } from './detector.ts';
 
 /** Failed units that no failing service already reports. */
@@ -65,7 +65,8 @@ const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undef
     ({ failure: { kind, atJump, isHostUp } }) =>
       !atJump && (kind === 'refused' || isHostUp || (kind === 'timeout' && !isBusy)),
   );
-  if (deadServers.length === 0 || !reachableNodes.some(({ link }) => link.state === 'up')) return undefined;
+  if (deadServers.length === 0 || !reachableNodes.some(({ connection }) => connection.state === 'up'))
+    return undefined;
   return {
     subjects: deadServers.map(({ name }) => nodeSubject(name)),
     why: 'ssh does not answer',
@@ -88,7 +89,9 @@ const isAfterStop = (
   const stoppedMs = unit.stateChangeMs ?? unit.inactiveEnterMs;
   // systemd forgets the times of a stopped unit to which nothing refers.
   if (!stoppedMs) return checks.length > 0 && (atMs - sinceMs > CHECK_LAG_MS || !hasBootGrace(options));
-  return (nodeTimeAt(facts.clocks.get(node) ?? [], respondedMs) ?? -Infinity) > stoppedMs + UNCERTAIN_MS;
+  return (
+    (nodeTimeAt(facts.clocks.get(node) ?? [], respondedMs) ?? -Infinity) > stoppedMs + CLOCK_UNCERTAINTY_MS
+  );
 };
 
 const lastPassMs = ({ checks }: InstanceState, { facts }: ClusterHealth): number =>
@@ -107,7 +110,7 @@ export const leftoverClaims = (instance: InstanceState, cluster: ClusterHealth):
 
 /** Makes a warning detector from a rule about one healthy instance. `problemOf` returns no text if all is well. */
 const instanceWarningDetector = (
-  description: Description,
+  description: DetectorDescription,
   problemOf: (instance: InstanceState, unit: UnitFacts, cluster: ClusterHealth) => string | undefined | false,
 ): Detector => ({
   ...description,
@@ -159,7 +162,9 @@ export const WARNING_DETECTORS: readonly Detector[] = [
       condition: 'A service answers, but its unit has failed to start several times.',
     },
     (_, unit) =>
-      isActivating(unit) && isLooping(unit) && 'answers, but its unit has failed to start several times',
+      isActivating(unit) &&
+      isInRestartLoop(unit) &&
+      'answers, but its unit has failed to start several times',
   ),
   instanceWarningDetector(
     {
@@ -167,7 +172,7 @@ export const WARNING_DETECTORS: readonly Detector[] = [
       title: 'Unit file unusable',
       condition: 'A unit runs, but its file is missing, masked or invalid.',
     },
-    (_, unit) => isUp(unit) && loadFault(unit)?.yet,
+    (_, unit) => isUp(unit) && loadFault(unit)?.textWhileRunning,
   ),
   singleDetector(
     {
@@ -183,7 +188,7 @@ export const WARNING_DETECTORS: readonly Detector[] = [
 
 /** Makes a detector whose notice is the first of the lines, followed by the number of the others. */
 const noticeDetector = (
-  description: Description,
+  description: DetectorDescription,
   linesOf: (cluster: ClusterHealth) => readonly string[],
 ): Detector =>
   singleDetector(description, 'notice', (cluster) => {
@@ -212,7 +217,7 @@ const sshLines = ({ nodes }: Pick<ClusterHealth, 'nodes'>): readonly string[] =>
     .toSorted(([, a], [, b]) => b.length - a.length)
     .map(([text, group]) => {
       const names = group.map(({ name }) => name);
-      return `ssh to ${nodes.size === 1 ? 'the node' : onNodes(names, nodes.size)} fails · ${text}`;
+      return `ssh to ${nodes.size === 1 ? 'the node' : nodesPhrase(names, nodes.size)} fails · ${text}`;
     });
 
 /** The problems that healthy instances would have at their next start. A merely changed unit file comes last. */

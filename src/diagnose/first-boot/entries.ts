@@ -5,16 +5,17 @@
  */
 
 import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
-import { WARNING } from '../../logs/model.ts';
+import { WARNING } from '../../logs/log-types.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type ClusterNode, instanceId } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { logLinesOn } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, UnitFacts } from '../../model/observation.ts';
-import { formatProgress, formatTook, plural } from '../../model/text/durations.ts';
+import { formatProgress, formatTook } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { isStep, runsOn, stepByName } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
 import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
+import { topologyOn } from '../../model/topology/shared-unit-names.ts';
 import {
   isActiveAtOnce,
   type Service,
@@ -23,25 +24,25 @@ import {
   type UnitName,
 } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   BOOT_MAX_MS,
   elapsedOnNode,
   isBootOver,
   isFailing,
   isInactive,
-  isOnCall,
-  isRecurring,
   isRemoved,
   isStartDone,
   isStopping,
+  isTriggeredOneshot,
   isUnreadable,
   phaseOf,
   skippedBy,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { stepLimitMs } from '../health/failed-steps.ts';
 import { failureOf } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
-import { failedText } from '../reasons/units.ts';
-import type { BootEntry, BootState } from './model.ts';
+import { failedText } from '../reasons/unit-reasons.ts';
+import type { BootEntry, BootState } from './boot-types.ts';
 
 /** A unit of the boot, as the topology documents it for one node. */
 type BootUnit = {
@@ -62,7 +63,7 @@ export type RawBootEntry = Omit<BootEntry, 'expected' | 'waitsFor'> & {
 
 export type RawNodeBoot = {
   /** systemd has finished booting. */
-  readonly over: boolean;
+  readonly isBootFinished: boolean;
   readonly rawEntries: readonly RawBootEntry[];
   /** When the first unit of the boot started, on the node's clock. */
   readonly begunMs: number | undefined;
@@ -131,7 +132,7 @@ const lateAfterMs = (definition: Service | Step): number =>
 /** The state of a unit that is inactive or stopping. */
 const stateWhileDown = ({ unit, definition, snapshot }: UnitReading): BootState => {
   if (hasStartJob(unit, snapshot)) return 'waiting';
-  if (isOnCall(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
+  if (awaitsActivation(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
   return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
 };
 
@@ -175,9 +176,9 @@ const queueText = (type: string | undefined): string => {
 };
 
 /** `words` is an entry's full text. `detail` omits the state, for places that display the state separately. */
-type EntryText = Pick<BootEntry, 'words' | 'detail'>;
+type EntryText = Pick<BootEntry, 'message' | 'detail'>;
 
-const entryText = (text: string, detail = text): EntryText => ({ words: text, detail });
+const entryText = (text: string, detail = text): EntryText => ({ message: text, detail });
 
 const entryTextOf = (
   { unit, definition, snapshot, nowMs }: UnitReading,
@@ -188,7 +189,7 @@ const entryTextOf = (
   switch (state) {
     case 'failed': {
       const fault = loadFault(unit);
-      if (fault !== undefined) return entryText(fault.words);
+      if (fault !== undefined) return entryText(fault.message);
       const failure = failureOf(unit, snapshot, nowMs);
       return entryText(failedText(failure), failedText(failure, false));
     }
@@ -333,12 +334,12 @@ const readReady = (
  * Reads one node's snapshot. Timers' jobs, and steps that do not exist on the node, are left out; the state of targets
  * is derived from the units around them. Without a snapshot everything is unknown.
  */
-export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
+export const readNodeBoot = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const bootUnitList = bootUnits(topology, node);
   if (snapshot === undefined)
-    return { over: false, rawEntries: bootUnitList.map(entryWithoutData), begunMs: undefined };
+    return { isBootFinished: false, rawEntries: bootUnitList.map(entryWithoutData), begunMs: undefined };
   const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
   const isBootFinished = isBootOver(snapshot);
   const begunMs = firstStartMs(bootUnitList.flatMap(({ unit }) => facts.get(unit) ?? []));
@@ -358,7 +359,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
     const unit = hasSeveralUnits(definition) ? instance?.unit : facts.get(bootUnit.unit);
     if (unit === undefined) return [entryWithoutData(bootUnit)];
     // A node may have removed or masked the steps that it no longer needs, and no boot waits for a timer's job.
-    if (isStep(definition) ? isRemoved(unit) : isRecurring(unit)) return [];
+    if (isStep(definition) ? isRemoved(unit) : isTriggeredOneshot(unit)) return [];
     const wasHealthy = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
     const hasResponded = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
     const log = logLinesOn(cluster, node.name, unit.unit);
@@ -370,7 +371,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
   const readyEntry = readyUnit === undefined ? [] : [readReady(readyUnit, rawEntries, isBootFinished)];
   const chain = rawEntries.filter((raw) => raw.inChain);
   return {
-    over: isBootFinished,
+    isBootFinished,
     begunMs,
     rawEntries: [...chain, ...readyEntry, ...rawEntries.filter((raw) => !raw.inChain)],
   };

@@ -3,7 +3,7 @@
 import { messageOn } from '../../logs/deciding-line.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { BootEntry } from './model.ts';
+import type { BootEntry } from './boot-types.ts';
 
 /** A start whose usual duration is unknown is never late, so it is quoted after this time, ms. */
 const LONG_START_MS = 10_000;

@@ -6,8 +6,8 @@
 
 import { isStep, ownerOfUnit, predecessorsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import type { BootEntry } from './boot-types.ts';
 import type { RawBootEntry } from './entries.ts';
-import type { BootEntry } from './model.ts';
 
 /** The assumed start time of a unit that has no expected one, and the time left for a unit that is overdue, ms. */
 const DEFAULT_START_MS = 1000;
@@ -23,7 +23,7 @@ export type Forecast = {
    * The entry that currently holds this one up, at the start of its longest path; the entry itself when it waits for no
    * other.
    */
-  readonly holder: RawBootEntry;
+  readonly blocker: RawBootEntry;
 };
 
 type Edges = {
@@ -73,16 +73,16 @@ const forecastAfter = (
   const unblockedInMs = Math.max(startableInMs, slowestNeed?.endsInMs ?? 0);
   const isHeldByNeed = slowestNeed !== undefined && slowestNeed.endsInMs > startableInMs;
   const slowest = isHeldByNeed ? slowestNeed : slowestPredecessor;
-  const holder = hasBegun(entry) ? entry : (slowest?.holder ?? entry);
+  const blocker = hasBegun(entry) ? entry : (slowest?.blocker ?? entry);
   // The entry `ready` only marks the end of the boot, and takes no time itself.
   if (entry.unit === topology.firstBoot.ready.unit)
-    return { beginsInMs: unblockedInMs, endsInMs: unblockedInMs, releasesInMs: unblockedInMs, holder };
+    return { beginsInMs: unblockedInMs, endsInMs: unblockedInMs, releasesInMs: unblockedInMs, blocker };
 
   const endsInMs = unblockedInMs + remainingStartMs(entry);
   const activeInMs = entry.isActiveAtOnce && Number.isFinite(endsInMs) ? startableInMs : endsInMs;
   // systemd does not wait for a unit that it will not start.
   const isIdle = entry.state === 'left-behind' || (entry.state === 'waiting' && !entry.isQueued);
-  return { beginsInMs: startableInMs, endsInMs, releasesInMs: isIdle ? 0 : activeInMs, holder };
+  return { beginsInMs: startableInMs, endsInMs, releasesInMs: isIdle ? 0 : activeInMs, blocker };
 };
 
 /** The forecast of every entry of one node. Always ends: a dependency that closes a cycle is not followed. */
@@ -116,7 +116,7 @@ export const forecastOf = (
   };
 
   const forecastFor = (entry: RawBootEntry): Forecast => {
-    if (entry.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, holder: entry };
+    if (entry.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, blocker: entry };
     const { after, needs } = edgesOf(topology, entry, rawEntries);
     const slowestPredecessor = hasBegun(entry) ? undefined : slowestOf(after, 'releasesInMs');
     const slowestNeed = slowestOf(needs, 'endsInMs');
@@ -146,16 +146,16 @@ export const buildEntries = (
     const { isActiveAtOnce: _, isQueued, ...fields } = entry;
     const { unit, state } = fields;
     const forecast = forecasts.get(unit);
-    const holder = forecast?.holder ?? entry;
-    const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
-    const waitText = `waits for ${holder.name}: ${holder.words}`;
+    const blocker = forecast?.blocker ?? entry;
+    const isHeld = state === 'waiting' && isQueued && blocker.unit !== unit;
+    const waitText = `waits for ${blocker.name}: ${blocker.message}`;
     // Nobody knows when a failure will be fixed, so the entries that wait for it get no expected times.
     const isPending = state === 'waiting' || state === 'starting' || state === 'late';
     const isExpected = isPending && forecast !== undefined && Number.isFinite(forecast.endsInMs);
     return {
       ...fields,
       ...(isExpected && elapsedMs !== undefined && { expected: expectedSpan(entry, forecast, elapsedMs) }),
-      waitsFor: isHeld ? holder.name : undefined,
-      ...(isHeld && holder.words !== '' && { words: waitText, detail: waitText }),
+      waitsFor: isHeld ? blocker.name : undefined,
+      ...(isHeld && blocker.message !== '' && { message: waitText, detail: waitText }),
     };
   });

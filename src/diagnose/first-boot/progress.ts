@@ -8,11 +8,11 @@ import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { stepByName } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
-import { elapsedOnNode } from '../../model/unit.ts';
-import { readNode } from './entries.ts';
+import { topologyOn } from '../../model/topology/shared-unit-names.ts';
+import { elapsedOnNode } from '../../model/unit-state.ts';
+import type { BootBlocker, BootEntry, BootPhase, BootProgress, NodeBoot } from './boot-types.ts';
+import { readNodeBoot } from './entries.ts';
 import { buildEntries, forecastOf } from './forecast.ts';
-import type { BootEntry, BootPhase, BootProgress, Holder, NodeBoot } from './model.ts';
 
 /** Nodes that are ready within this time of each other count as equally fast. */
 const TIE_MS = 1000;
@@ -20,20 +20,20 @@ const TIE_MS = 1000;
 const SAME_BOOT_MS = 10 * 60_000;
 const LONG_AGO_MS = 60 * 60_000;
 
-type SingleNodeBoot = Omit<NodeBoot, 'earlier' | 'last' | 'readyAfterMs'>;
+type SingleNodeBoot = Omit<NodeBoot, 'isFromEarlierBoot' | 'isLast' | 'readyAfterMs'>;
 
 const bootOn = (node: ClusterNode, cluster: Cluster): SingleNodeBoot => {
   const { facts, atMs: nowMs } = cluster;
   const topology = topologyOn(cluster.topology, node);
   const snapshot = facts.units.get(node.name);
-  const { over, rawEntries, begunMs } = readNode(cluster, node);
+  const { isBootFinished, rawEntries, begunMs } = readNodeBoot(cluster, node);
   const elapsedMs = snapshot && elapsedOnNode(snapshot, begunMs, nowMs);
   const forecasts = forecastOf(topology, rawEntries);
   const entries = buildEntries(rawEntries, forecasts, elapsedMs);
   const ready = entries.find((entry) => entry.unit === topology.firstBoot.ready.unit);
   const forecast = ready === undefined ? undefined : forecasts.get(ready.unit);
   const blockingEntry =
-    ready?.state === 'done' ? undefined : entries.find((entry) => entry.unit === forecast?.holder.unit);
+    ready?.state === 'done' ? undefined : entries.find((entry) => entry.unit === forecast?.blocker.unit);
   const isKnown = entries.every((entry) => entry.state !== 'unknown');
   const remainingMs = isKnown && Number.isFinite(forecast?.endsInMs) ? forecast?.endsInMs : undefined;
   // Computed on our clock from the node's monotonic time: the node's wall clock may be wrong.
@@ -44,11 +44,11 @@ const bootOn = (node: ClusterNode, cluster: Cluster): SingleNodeBoot => {
   }
   return {
     node: node.name,
-    seen: snapshot !== undefined,
-    over,
+    hasSnapshot: snapshot !== undefined,
+    isBootFinished,
     entries,
     done: entries.filter((entry) => entry.state === 'done').length,
-    at: blockingEntry,
+    blockingEntry,
     elapsedMs,
     remainingMs,
     begunAtMs,
@@ -66,47 +66,51 @@ const compareNodes = (boots: readonly SingleNodeBoot[]): NodeBoot[] => {
   const lastReadyFirst = ofNewestBoot.toSorted((a, b) => (b.readyAtMs ?? 0) - (a.readyAtMs ?? 0));
   const marginMs = (lastReadyFirst[0]?.readyAtMs ?? 0) - (lastReadyFirst[1]?.readyAtMs ?? Infinity);
   // While an entry fails, it is not known which node will be the last.
-  const isAllKnown = boots.every((boot) => !boot.seen || isEarlier(boot) || boot.readyAtMs !== undefined);
+  const isAllKnown = boots.every(
+    (boot) => !boot.hasSnapshot || isEarlier(boot) || boot.readyAtMs !== undefined,
+  );
   const last = isAllKnown && marginMs >= TIE_MS ? lastReadyFirst[0] : undefined;
   const firstMs = Math.min(...boots.flatMap((boot) => (isEarlier(boot) ? [] : (boot.begunAtMs ?? []))));
   return boots.map((boot) => ({
     ...boot,
-    earlier: isEarlier(boot),
-    last: boot === last,
+    isFromEarlierBoot: isEarlier(boot),
+    isLast: boot === last,
     readyAfterMs: boot.readyAtMs === undefined || isEarlier(boot) ? undefined : boot.readyAtMs - firstMs,
   }));
 };
 
 /** A node without a snapshot will still get one, unless ssh does not reach it. */
 const expectsSnapshot = (node: ClusterNode, facts: ClusterFacts): boolean =>
-  node.ssh !== undefined && sshFailureOf(facts.links.get(node.name)) === undefined;
+  node.ssh !== undefined && sshFailureOf(facts.connections.get(node.name)) === undefined;
 
 /** The entry that holds up the cluster: a stuck one, else the one on the longest path, else one without data. */
-const clusterBlockerOf = (nodes: readonly NodeBoot[]): Holder | undefined => {
-  const [stuck] = ['failed', 'left-behind'].flatMap((state) => nodes.filter(({ at }) => at?.state === state));
+const clusterBlockerOf = (nodes: readonly NodeBoot[]): BootBlocker | undefined => {
+  const [stuck] = ['failed', 'left-behind'].flatMap((state) =>
+    nodes.filter(({ blockingEntry }) => blockingEntry?.state === state),
+  );
   const [slowest] = nodes
-    .filter((node) => node.at !== undefined && node.remainingMs !== undefined)
+    .filter((node) => node.blockingEntry !== undefined && node.remainingMs !== undefined)
     .toSorted((a, b) => (b.remainingMs ?? 0) - (a.remainingMs ?? 0));
   const boot = stuck ?? slowest ?? nodes.find((node) => node.done < node.entries.length);
-  const entry = (stuck ?? slowest)?.at ?? boot?.entries.find((one) => one.state !== 'done');
+  const entry = (stuck ?? slowest)?.blockingEntry ?? boot?.entries.find((one) => one.state !== 'done');
   if (boot === undefined || entry === undefined) return undefined;
-  return { node: boot.node, unit: entry.unit, words: `${entry.name} on ${boot.node}: ${entry.words}` };
+  return { node: boot.node, unit: entry.unit, message: `${entry.name} on ${boot.node}: ${entry.message}` };
 };
 
 const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined => {
-  const observedNodes = nodes.filter((node) => node.seen);
+  const observedNodes = nodes.filter((node) => node.hasSnapshot);
   if (observedNodes.length === 0 || observedNodes.some((node) => node.remainingMs === undefined))
     return undefined;
   const mayHang = ({ name, state }: BootEntry) => state === 'late' && stepByName(cluster.topology, name);
   if (observedNodes.some(({ entries }) => entries.some(mayHang))) return undefined;
   const etaMs = Math.max(...observedNodes.map((node) => node.remainingMs ?? 0));
-  const nodesWithoutSnapshot = new Set(nodes.flatMap(({ node, seen }) => (seen ? [] : [node])));
+  const nodesWithoutSnapshot = new Set(nodes.flatMap(({ node, hasSnapshot }) => (hasSnapshot ? [] : [node])));
   const expectedNodes = cluster.inventory.nodes.filter(
     (node) => nodesWithoutSnapshot.has(node.name) && expectsSnapshot(node, cluster.facts),
   );
   const fullBootsMs = expectedNodes.map((node) => {
     const topology = topologyOn(cluster.topology, node);
-    const { rawEntries } = readNode(cluster, node);
+    const { rawEntries } = readNodeBoot(cluster, node);
     return forecastOf(topology, rawEntries).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
   });
   const areObservedNodesReady = observedNodes.every((node) => node.done === node.entries.length);
@@ -115,17 +119,17 @@ const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined
 };
 
 const bootPhase = (nodes: readonly NodeBoot[]): BootPhase => {
-  const observedNodes = nodes.filter((node) => node.seen);
+  const observedNodes = nodes.filter((node) => node.hasSnapshot);
   if (observedNodes.length === 0) return 'unseen';
-  if (observedNodes.some((node) => !node.over)) return 'booting';
+  if (observedNodes.some((node) => !node.isBootFinished)) return 'booting';
   return nodes.every((node) => node.done === node.entries.length) ? 'ready' : 'unfinished';
 };
 
 /** The boot ended long ago, before the console started. A finished boot counts as past if its times are unknown. */
 const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =>
   nodes.every((node) => {
-    if (!node.seen) return true;
-    if (!node.over) return false;
+    if (!node.hasSnapshot) return true;
+    if (!node.isBootFinished) return false;
     if (node.begunAtMs === undefined) return true;
     const ends = node.entries.map((entry) => entry.endMs ?? entry.beginMs ?? 0);
     const endedAtMs = node.begunAtMs + Math.max(0, ...ends);
@@ -133,7 +137,7 @@ const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =
   });
 
 const totalDurationMs = (nodes: readonly NodeBoot[]): number | undefined => {
-  const startedNodes = nodes.filter((node) => !node.earlier && node.begunAtMs !== undefined);
+  const startedNodes = nodes.filter((node) => !node.isFromEarlierBoot && node.begunAtMs !== undefined);
   const totalMs = Math.max(...startedNodes.map((node) => node.readyAfterMs ?? Infinity));
   return Number.isFinite(totalMs) ? Math.max(0, totalMs) : undefined;
 };
@@ -144,7 +148,10 @@ export const ON_TIME_MS = 2000;
 /** The entry that has exceeded its expected time the most. If one node was clearly the last, only its entries count. */
 const slowestOf = (nodes: readonly NodeBoot[]): BootProgress['slowest'] =>
   nodes
-    .filter(({ last, earlier }) => !earlier && (last || nodes.every((other) => !other.last)))
+    .filter(
+      ({ isLast, isFromEarlierBoot }) =>
+        !isFromEarlierBoot && (isLast || nodes.every((other) => !other.isLast)),
+    )
     .flatMap(({ node, entries }) =>
       entries.flatMap(({ name, state, elapsedMs: tookMs = 0, failedAttempts = [], ...entry }) => {
         const { expectedMs = failedAttempts.length > 0 ? 0 : Infinity } = entry;
@@ -168,7 +175,7 @@ export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): Boot
     nodes,
     done: nodes.reduce((sum, node) => sum + node.done, 0),
     total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
-    past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, cluster),
+    isLongPast: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, cluster),
     etaMs: isInProgress ? etaOf(nodes, cluster) : undefined,
     heldBy: isInProgress ? clusterBlockerOf(nodes) : undefined,
     tookMs: phase === 'ready' ? totalDurationMs(nodes) : undefined,

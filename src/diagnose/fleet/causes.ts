@@ -4,14 +4,14 @@
  * the scattered rest forms one more. Faults that a failed dependency or node explains are left out. Pure.
  */
 
-import { groupsOf } from '../../model/pick.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
-import { allNodes } from '../../model/text/name-lists.ts';
+import { groupsOf } from '../../model/collections.ts';
+import { allNodesPhrase } from '../../model/text/name-lists.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { asSentence } from '../impact/user-impact.ts';
 import { explainedFaults } from './findings.ts';
-import type { Fault, FaultKind, FleetCause, FleetService, NodeFault, Place } from './model.ts';
-import { countOf, FAULT_KINDS, NODE_FAULT_KINDS } from './model.ts';
+import type { Fault, FaultKind, FaultLocation, FleetCause, FleetService, NodeFault } from './fleet-types.ts';
+import { FAULT_KINDS, NODE_FAULT_KINDS, nodeCountOf } from './fleet-types.ts';
 
 /** A fault on this share of a group's nodes, and on at least GROUP_MIN_NODES, is attributed to the group. */
 const GROUP_SHARE = 0.5;
@@ -24,15 +24,19 @@ const servicesText = (titles: readonly string[], kind: FaultKind): string => {
 };
 
 /** "node07", "12 of 40 nodes of r7", "57 nodes in 31 groups". `isFirst` capitalises the start of a sentence. */
-const placeText = (places: readonly Place[], sizeOf: (group: string) => number, isFirst = false): string => {
+const placeText = (
+  places: readonly FaultLocation[],
+  sizeOf: (group: string) => number,
+  isFirst = false,
+): string => {
   const nodes = places.flatMap(({ node }) => node ?? []);
-  const count = countOf(places);
+  const count = nodeCountOf(places);
   if (nodes.length === count && count <= 3) return sentenceList(nodes);
   const groups = [...new Set(places.map(({ group }) => group))];
   const [group = ''] = groups;
   const nodesInGroups = groups.reduce((sum, name) => sum + sizeOf(name), 0);
   const size = Math.max(count, nodesInGroups);
-  const allNodesText = isFirst ? asSentence(allNodes(size)) : allNodes(size);
+  const allNodesText = isFirst ? asSentence(allNodesPhrase(size)) : allNodesPhrase(size);
   const nodesText = count === size ? allNodesText : `${count} of ${plural(size, 'node')}`;
   if (groups.length > 1) {
     return count === size
@@ -46,13 +50,13 @@ const placeText = (places: readonly Place[], sizeOf: (group: string) => number, 
 const MAX_SEPARATE_GROUPS = 2;
 
 /** Partitions faults of one kind: one part for each widely affected group, and one for all others. */
-const partitionByGroup = <P extends Place>(
+const partitionByGroup = <P extends FaultLocation>(
   places: readonly P[],
   sizeOf: (group: string) => number,
 ): readonly (readonly P[])[] => {
   const groups = [...Map.groupBy(places, ({ group }) => group)];
   const isWidelyAffected = ([group, members]: (typeof groups)[number]): boolean =>
-    countOf(members) >= Math.max(GROUP_MIN_NODES, GROUP_SHARE * sizeOf(group));
+    nodeCountOf(members) >= Math.max(GROUP_MIN_NODES, GROUP_SHARE * sizeOf(group));
   const widespreadFaults = groups.filter(isWidelyAffected).map(([, members]) => members);
   const scatteredFaults = groups
     .filter((entry) => !isWidelyAffected(entry))
@@ -87,14 +91,19 @@ const serviceCauses = (
     const titles = topology.services.flatMap(({ name, title }) => (names.includes(name) ? [title] : []));
     const place = placeText(firstSet, (group) => sizeOf(fault.service, group));
     const sentence = `${servicesText(titles, fault.kind)} on ${place}.`;
-    return { sentence, verdict: FAULT_KINDS[fault.kind].verdict, count: countOf(firstSet), services: names };
+    return {
+      sentence,
+      verdict: FAULT_KINDS[fault.kind].verdict,
+      count: nodeCountOf(firstSet),
+      services: names,
+    };
   });
 };
 
 const nodeCauses = (faults: readonly NodeFault[], sizeOf: (group: string) => number): readonly FleetCause[] =>
   [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, faultsOfKind]) =>
     partitionByGroup(faultsOfKind, sizeOf).map((places): FleetCause => {
-      const count = countOf(places);
+      const count = nodeCountOf(places);
       return {
         sentence: `${placeText(places, sizeOf, true)} ${NODE_FAULT_KINDS[kind][count === 1 ? 'one' : 'many']}.`,
         verdict: NODE_FAULT_KINDS[kind].verdict,

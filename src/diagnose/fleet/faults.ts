@@ -1,34 +1,32 @@
 /**
  * Turns Prometheus's answers about a fleet (a cluster too large to poll over ssh) into faults of nodes and of services.
- * Unit states come from node_exporter, and probe results from a blackbox exporter. A fault's `Place` is one named node
+ * Unit states come from node_exporter, and probe results from a blackbox exporter. A fault's `FaultLocation` is one named node
  * or, if there are too many to list (`isCounted`), a number of nodes in a group such as a rack. Pure.
  */
 
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { phaseOf, type UnitPhase } from '../../model/unit.ts';
-import type { Fault, FaultKind, FleetInput, NodeFault, Place, Sample } from './model.ts';
-import { countOf, FAULT_KINDS, placeOf, probedNode, probedService } from './model.ts';
+import { phaseOf, type UnitPhase } from '../../model/unit-state.ts';
+import type { Fault, FaultKind, FaultLocation, FleetInput, NodeFault, Sample } from './fleet-types.ts';
+import { FAULT_KINDS, nodeCountOf, placeOf, probedNode, probedService } from './fleet-types.ts';
 
 /** The faults of whole nodes, regardless of their services. */
 export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {
-  const { labels, answers } = input;
+  const { labels, results } = input;
   const nodesIn = (probes: readonly Sample[]) => new Set(probes.map((sample) => probedNode(sample, labels)));
-  const [failingNodes, respondingNodes] = [
-    nodesIn(answers.failedProbeList),
-    nodesIn(answers.answeringProbeList),
-  ];
+  const failingNodes = nodesIn(results.failedProbeList);
+  const respondingNodes = nodesIn(results.passingProbeList);
   /** The nodes of a group on which the same service fails its probe; only known while nodes are counted. */
   const failingCountIn = (group: string): number => {
-    const places = answers.failedProbeList.map((sample) => placeOf(sample, input));
+    const places = results.failedProbeList.map((sample) => placeOf(sample, input));
     return Math.max(0, ...places.filter((place) => place.group === group).map(({ count }) => count));
   };
-  const exporterFaults = answers.silentNodeList.map((sample): NodeFault => {
+  const exporterFaults = results.silentNodeList.map((sample): NodeFault => {
     const place = placeOf(sample, input);
     // A dead exporter alone does not prove that its node is down. The node's probes must fail, too.
     const isSilent =
       place.node === undefined
-        ? answers.isCounted && failingCountIn(place.group) >= place.count
+        ? results.isCounted && failingCountIn(place.group) >= place.count
         : failingNodes.has(place.node) && !respondingNodes.has(place.node);
     return { ...place, kind: isSilent ? 'silent' : 'exporter' };
   });
@@ -39,8 +37,8 @@ export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {
       .filter(({ node }) => node === undefined || !reportedNodes.has(node));
   return [
     ...exporterFaults,
-    ...furtherFaults(answers.lostNodeList, 'lost'),
-    ...furtherFaults(answers.staleNodeList, 'stale'),
+    ...furtherFaults(results.lostNodeList, 'lost'),
+    ...furtherFaults(results.staleNodeList, 'stale'),
   ];
 };
 
@@ -63,7 +61,7 @@ const createFaultList = () => {
   return {
     all: (): readonly Fault[] => [...faultsByKey.values()],
     /** Counted faults of the same service, group and kind are added up. */
-    add: (service: ServiceName, place: Place, kind: FaultKind | undefined): void => {
+    add: (service: ServiceName, place: FaultLocation, kind: FaultKind | undefined): void => {
       if (kind === undefined || place.count === 0) return;
       const key = `${service} ${place.node ?? `${place.group} ${kind}`}`;
       const existing = faultsByKey.get(key);
@@ -81,14 +79,14 @@ const createFaultList = () => {
 type FaultList = ReturnType<typeof createFaultList>;
 
 /** Returns a function that gives the fault of a unit that is not active: `inactive` if its state was not queried. */
-const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
+const stateReader = ({ labels, results }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
   const keyOf = ({ labels: { name, ...otherLabels } }: Sample): string =>
     `${name} ${otherLabels[labels.node]}`;
-  const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state]));
+  const states = new Map(results.states.map((sample) => [keyOf(sample), sample.labels.state]));
   return (sample) => {
     const node = sample.labels[labels.node];
     // A reloading unit has no sample in `states`, and so has no fault.
-    return node === undefined || !answers.asked.has(node)
+    return node === undefined || !results.queriedNodes.has(node)
       ? 'inactive'
       : FAULT_BY_PHASE[phaseOf({ active: states.get(keyOf(sample)) })];
   };
@@ -98,14 +96,14 @@ const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => Faul
 const addMissingUnits = (
   faultList: FaultList,
   service: ServiceName,
-  place: Place,
+  place: FaultLocation,
   faultyNodes: readonly NodeFault[],
 ): void => {
   const inGroup = faultyNodes.filter(({ group }) => group === place.group);
-  const silentCount = Math.min(place.count, countOf(inGroup.filter(({ kind }) => kind === 'silent')));
+  const silentCount = Math.min(place.count, nodeCountOf(inGroup.filter(({ kind }) => kind === 'silent')));
   const noDataCount = Math.min(
     place.count - silentCount,
-    countOf(inGroup.filter(({ kind }) => kind !== 'silent')),
+    nodeCountOf(inGroup.filter(({ kind }) => kind !== 'silent')),
   );
   faultList.add(service, { ...place, count: silentCount }, 'no-node');
   faultList.add(service, { ...place, count: noDataCount }, 'no-data');
@@ -113,16 +111,21 @@ const addMissingUnits = (
 };
 
 /** Adds a counted group's probe faults, less the nodes that already have a fault of this service. */
-const addProbeFaults = (faultList: FaultList, service: ServiceName, place: Place, kind: FaultKind): void => {
+const addProbeFaults = (
+  faultList: FaultList,
+  service: ServiceName,
+  place: FaultLocation,
+  kind: FaultKind,
+): void => {
   const existingFaults = faultList
     .all()
     .filter((fault) => fault.service === service && fault.group === place.group);
-  faultList.add(service, { ...place, count: Math.max(0, place.count - countOf(existingFaults)) }, kind);
+  faultList.add(service, { ...place, count: Math.max(0, place.count - nodeCountOf(existingFaults)) }, kind);
 };
 
 /** The faults of all services. A unit's state takes precedence over the result of its probe. */
 export const serviceFaults = (input: FleetInput, faultyNodes: readonly NodeFault[]): readonly Fault[] => {
-  const { topology, labels, answers } = input;
+  const { topology, labels, results } = input;
   const faultList = createFaultList();
   const stateOf = stateReader(input);
   const faultByNode = new Map<NodeName | undefined, NodeFault['kind']>(
@@ -133,25 +136,25 @@ export const serviceFaults = (input: FleetInput, faultyNodes: readonly NodeFault
       const service = topology.services.find(({ unit }) => unit === sample.labels.name)?.name;
       return service === undefined ? [] : [{ service, sample, place: placeOf(sample, input) }];
     });
-  for (const { service, place } of withServices(answers.staleUnitList))
+  for (const { service, place } of withServices(results.staleUnitList))
     faultList.add(service, place, 'stale');
-  for (const { service, place, sample } of withServices(answers.inactiveUnitList)) {
+  for (const { service, place, sample } of withServices(results.inactiveUnitList)) {
     faultList.add(service, place, stateOf(sample));
   }
-  for (const { service, place } of withServices(answers.lostUnitList)) {
+  for (const { service, place } of withServices(results.lostUnitList)) {
     if (place.node === undefined) addMissingUnits(faultList, service, place, faultyNodes);
     else faultList.add(service, place, kindOnNode(faultByNode.get(place.node), 'unreported'));
   }
   const probes = [
-    ...answers.failedProbeList.map((sample) => [sample, 'no-answer'] as const),
-    ...answers.silentProbeList.map((sample) => [sample, 'unprobed'] as const),
+    ...results.failedProbeList.map((sample) => [sample, 'no-answer'] as const),
+    ...results.silentProbeList.map((sample) => [sample, 'unprobed'] as const),
   ];
   for (const [sample, probeFault] of probes) {
     const service = probedService(topology.services, sample.labels);
     if (service === undefined) continue;
     const place = placeOf(sample, input);
     const node = probedNode(sample, labels);
-    if (answers.isCounted || node === undefined) {
+    if (results.isCounted || node === undefined) {
       addProbeFaults(faultList, service, place, probeFault);
       continue;
     }

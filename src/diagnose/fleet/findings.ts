@@ -5,22 +5,22 @@
  * for all others. Pure.
  */
 
-import { emptyFacts, observe } from '../../facts/fold-facts.ts';
+import { applyObservations, emptyFacts } from '../../facts/fold-facts.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { JudgeOptions } from '../../model/cluster-schema.ts';
+import type { EvaluationOptions } from '../../model/cluster-schema.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { Observation, ProbeResult, UnitFacts } from '../../model/observation.ts';
-import { groupsOf } from '../../model/pick.ts';
 import { expectedTargets, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Topology } from '../../model/topology-schema.ts';
-import { judge } from '../judge.ts';
-import type { Fault, FaultKind, FleetService } from './model.ts';
+import { evaluateCluster } from '../evaluate.ts';
+import type { Fault, FaultKind, FleetService } from './fleet-types.ts';
 
 const FAULTY_NODE = 'faulty';
 const OTHER_NODES = 'others';
-const OPTIONS: JudgeOptions = {
+const OPTIONS: EvaluationOptions = {
   fall: 1,
   intervalMs: 2000,
   timeoutMs: 1500,
@@ -49,7 +49,7 @@ type ServiceFaults = ReadonlyMap<ServiceName, FaultKind | undefined>;
 /** Prometheus knows no roles and no boot steps, and only whether a probe succeeds. */
 const reducedTopology = (topology: Topology): Topology => ({
   ...topology,
-  doors: undefined,
+  entryPoints: undefined,
   firstBoot: { ...topology.firstBoot, steps: [] },
   services: topology.services.map(({ quorum: _quorum, replication: _replication, ...service }) => ({
     ...service,
@@ -61,7 +61,7 @@ const probeResult = (fault: FaultKind | undefined): ProbeResult => {
   const timing = { atMs: 0, phases: { totalMs: 0 } };
   return fault
     ? { ...timing, ok: false, failure: { kind: 'refused', detail: 'the probe fails' } }
-    : { ...timing, ok: true, answer: { kind: 'tcp' } };
+    : { ...timing, ok: true, response: { kind: 'tcp' } };
 };
 
 const evaluateModelCluster = (
@@ -92,8 +92,8 @@ const evaluateModelCluster = (
     }));
     return { kind: 'units', node, snapshot: { atMs: 0, units } };
   });
-  const facts = observe(emptyFacts(targets, nodes, 0), [...probes, ...snapshots]);
-  return judge({ topology, inventory, facts, options: OPTIONS, nowMs: 0 });
+  const facts = applyObservations(emptyFacts(targets, nodes, 0), [...probes, ...snapshots]);
+  return evaluateCluster({ topology, inventory, facts, options: OPTIONS, nowMs: 0 });
 };
 
 /** The faults that the causal graph traces to another service. A fault on nodes that are only counted stands alone. */

@@ -7,7 +7,7 @@
 import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { countVerdicts } from '../health/rollup.ts';
-import type { Fleet, FleetService } from './model.ts';
+import type { Fleet, FleetService } from './fleet-types.ts';
 
 /** The latest result of querying Prometheus. */
 export type FleetReport = {
@@ -18,7 +18,7 @@ export type FleetReport = {
   /** The age from which the data is outdated, ms. */
   readonly staleAfterMs?: number;
   /** Why there is no newer answer, and what to do; absent while Prometheus answers. */
-  readonly trouble?: { readonly problem: string; readonly remedy: string };
+  readonly queryFailure?: { readonly problem: string; readonly remedy: string };
 };
 
 const countsOf = (services: readonly FleetService[]): Readonly<Record<Verdict, number>> => {
@@ -38,8 +38,9 @@ const isOutdated = (
 ): boolean => dataMs !== undefined && nowMs - dataMs > staleAfterMs;
 
 const headlineOf = (report: FleetReport, nowMs: number): Headline => {
-  const { fleet, dataMs = nowMs, trouble } = report;
-  const localProblem = trouble === undefined ? {} : { here: `${trouble.problem}. ${trouble.remedy}` };
+  const { fleet, dataMs = nowMs, queryFailure } = report;
+  const localProblem =
+    queryFailure === undefined ? {} : { localProblem: `${queryFailure.problem}. ${queryFailure.remedy}` };
   if (fleet === undefined) return { ...localProblem, verdict: 'unknown', sentence: 'Asking Prometheus …' };
   if (isOutdated(report, nowMs)) {
     const sentence = `Prometheus has had no new data for ${formatAge(nowMs - dataMs)}.`;

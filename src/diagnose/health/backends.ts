@@ -8,12 +8,12 @@ import { isBackendTable } from '../../model/checks/kinds.ts';
 import type { CheckState, ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { shortList } from '../../model/text/durations.ts';
+import { shortList } from '../../model/text/phrases.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import type { JudgedCheck } from './check-verdict.ts';
-import type { InstanceInput } from './judge-input.ts';
+import { isUp } from '../../model/unit-state.ts';
+import type { EvaluatedCheck } from './check-verdict.ts';
+import type { InstanceInput } from './evaluation-input.ts';
 
 const CHECK_NAME = 'backends';
 const MAX_NAMED_BACKENDS = 3;
@@ -29,9 +29,9 @@ const isDrained = ({ unusable }: Backend): boolean =>
   unusable.every(({ state, reason }) => state === 'maintenance' && reason === undefined);
 
 /** The readings of a node, reduced to the backends without a server. `startedAtMs` is when plasmatop started. */
-export const lostBackendsOn = ({ backends, links, startedAtMs }: ClusterFacts, node: NodeName) => ({
+export const lostBackendsOn = ({ backends, connections, startedAtMs }: ClusterFacts, node: NodeName) => ({
   // Without ssh, the line that ends the state would be missed.
-  readings: ((links.get(node)?.state === 'up' && backends.get(node)) || []).map((reading) => ({
+  readings: ((connections.get(node)?.state === 'up' && backends.get(node)) || []).map((reading) => ({
     ...reading,
     backends: reading.backends.filter(({ lostMs }) => lostMs !== undefined),
   })),
@@ -53,8 +53,8 @@ const backendText = (backend: Backend): string => {
 export const withLostBackends = (
   { id, service, nodeContext }: InstanceInput,
   unit: UnitFacts | undefined,
-  results: readonly JudgedCheck[],
-): readonly JudgedCheck[] => {
+  results: readonly EvaluatedCheck[],
+): readonly EvaluatedCheck[] => {
   const { readings, startedAtMs } = nodeContext.lostBackends;
   const lost = (backendsOf(readings, unit) ?? []).toSorted(
     (a, b) => Number(isDrained(a)) - Number(isDrained(b)),
@@ -66,24 +66,24 @@ export const withLostBackends = (
   const sinceMs = Math.min(...lost.map(({ lostMs = startedAtMs }) => lostMs));
   // As on the stats page, a backend in maintenance that was never seen to serve was drained on purpose.
   const isDrainedOnPurpose = lost.every((one) => isDrained(one) && (one.lostMs ?? 0) < startedAtMs);
-  const replacedCheck = statsCheck?.state.front ? statsCheck : undefined;
+  const replacedCheck = statsCheck?.state.clientFailure ? statsCheck : undefined;
   const state: CheckState = {
     id: `${id}#${CHECK_NAME}-log`,
     name: CHECK_NAME,
     verdict: 'degraded',
-    front: isDrainedOnPurpose ? 'drained' : 'no-server',
+    clientFailure: isDrainedOnPurpose ? 'drained' : 'no-server',
     ...replacedCheck?.state,
     reason: {
-      kind: 'answer',
-      flaws: [],
+      kind: 'response',
+      defects: [],
       detail: `no server for ${shortList(lost.map(backendText), MAX_NAMED_BACKENDS)}`,
     },
     lost: { backends: lost.map(({ name }) => name), sinceMs },
   };
-  const check: JudgedCheck = {
+  const check: EvaluatedCheck = {
     status: 'answering',
     mayBeSymptom: true,
-    brokenLinks: [],
+    disconnectedServices: [],
     ...replacedCheck,
     state,
   };
@@ -124,7 +124,7 @@ export const withoutWorkingBackends = (
   return {
     ...order,
     needs: withoutUnaffected(order.needs),
-    guesses: withoutUnaffected(order.guesses),
-    helpful: withoutUnaffected(order.helpful),
+    guessedNeeds: withoutUnaffected(order.guessedNeeds),
+    optionalNeeds: withoutUnaffected(order.optionalNeeds),
   };
 };

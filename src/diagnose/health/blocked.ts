@@ -8,15 +8,15 @@ import type { Blocker, InstanceState, ServiceState } from '../../model/cluster.t
 import type { Reason } from '../../model/reason.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../../model/unit.ts';
-import type { JudgeInput } from './judge-input.ts';
-import type { JudgedInstance } from './judge-instance.ts';
+import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../../model/unit-state.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput } from './evaluation-input.ts';
 
 /** The verdicts so far: every dependency of a service is evaluated before it. */
 export type VerdictsSoFar = {
   readonly service: (name: ServiceName) => ServiceState | undefined;
   /** The instance of that service on the same node. */
-  readonly onSameNode: (name: ServiceName) => JudgedInstance | undefined;
+  readonly onSameNode: (name: ServiceName) => EvaluatedInstance | undefined;
 };
 
 const DIRECT_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
@@ -37,11 +37,11 @@ const DIRECT_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
  * True if the instance's unit, process or disk shows the fault. A failing check alone proves less, because it also
  * fails when a dependency does.
  */
-export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
+export const showsDirectFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
   DIRECT_FAULTS.has(reason?.kind);
 
 /** True if the first instance blocks the second. A starting one blocks it only once its startup grace is over. */
-const blocks = ({ verdict }: JudgedInstance, { hasTimeToStart }: JudgedInstance): boolean =>
+const blocks = ({ verdict }: EvaluatedInstance, { hasTimeToStart }: EvaluatedInstance): boolean =>
   verdict === 'down' ||
   verdict === 'late' ||
   verdict === 'blocked' ||
@@ -51,31 +51,31 @@ const blocks = ({ verdict }: JudgedInstance, { hasTimeToStart }: JudgedInstance)
  * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself
  * reports as failed.
  */
-const isUnrelatedTimeout = (dependency: JudgedInstance, { unit }: JudgedInstance): boolean =>
+const isUnrelatedTimeout = (dependency: EvaluatedInstance, { unit }: EvaluatedInstance): boolean =>
   dependency.overdue && unit !== undefined && isFailing(unit);
 
 /** The whole service is unavailable, so no node can use it. */
 const isUnavailable = (service: ServiceState): boolean =>
-  service.verdict === 'down' || service.verdict === 'blocked' || service.quorum?.standing === 'lost';
+  service.verdict === 'down' || service.verdict === 'blocked' || service.quorum?.status === 'lost';
 
 /** The service is forming its quorum or electing a leader, so it is unavailable for a short time. */
 const isElecting = ({ quorum }: ServiceState): boolean =>
-  quorum?.standing === 'forming' || quorum?.faults.some((fault) => fault.kind === 'no-leader') === true;
+  quorum?.status === 'forming' || quorum?.faults.some((fault) => fault.kind === 'no-leader') === true;
 
 export const isServing = (service: ServiceState | undefined): boolean =>
   service !== undefined && !isUnavailable(service) && !isElecting(service);
 
 /** True if a declared dependency of the service has lost its quorum. */
 export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
-  needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
+  needs.some((name) => serviceOf(name)?.quorum?.status === 'lost');
 
 /** The service is unavailable to the instance. An instance that still has time to start can wait for an election. */
-const cannotServe = (service: ServiceState, instance: JudgedInstance): boolean =>
+const cannotServe = (service: ServiceState, instance: EvaluatedInstance): boolean =>
   isUnavailable(service) || (!instance.hasTimeToStart && isElecting(service));
 
 /** The blocker, if the dependency blocks the instance. Its instance on the same node decides, if it has one. */
 const blockerIn = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   dependency: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -83,13 +83,13 @@ const blockerIn = (
   if (service === undefined || service.instances.length === 0) return undefined;
   // A lost quorum is the larger problem, so the whole service is blamed and not its member on this node.
   const { quorum } = service;
-  if (quorum?.standing === 'lost') return { service: dependency };
+  if (quorum?.status === 'lost') return { service: dependency };
   const localInstance = verdicts.onSameNode(dependency);
   if (localInstance !== undefined && isUnrelatedTimeout(localInstance, instance)) return undefined;
   if (localInstance !== undefined && blocks(localInstance, instance)) {
     return { service: dependency, node: instance.node };
   }
-  if (localInstance !== undefined && (quorum?.standing !== 'forming' || instance.hasTimeToStart))
+  if (localInstance !== undefined && (quorum?.status !== 'forming' || instance.hasTimeToStart))
     return undefined;
   return cannotServe(service, instance) ? { service: dependency } : undefined;
 };
@@ -99,23 +99,25 @@ const blockerIn = (
  * counts only while this service has a fault, too.
  */
 export const unavailableDependencyOf = (
-  { needs, guesses }: DependencyOrder,
+  { needs, guessedNeeds }: DependencyOrder,
   verdict: ServiceState['verdict'],
   serviceOf: VerdictsSoFar['service'],
 ): ServiceName | undefined => {
   const hasFault = verdict !== 'ok' && verdict !== 'unknown';
-  const dependencies = (hasFault ? [...needs, ...guesses] : needs).flatMap((name) => serviceOf(name) ?? []);
-  const affected = dependencies.find(({ lacks }) => lacks !== undefined);
+  const dependencies = (hasFault ? [...needs, ...guessedNeeds] : needs).flatMap(
+    (name) => serviceOf(name) ?? [],
+  );
+  const affected = dependencies.find(({ missingDependency }) => missingDependency !== undefined);
   const unavailable = dependencies.find((service) => service.instances.length > 0 && !isServing(service));
-  return affected?.lacks ?? unavailable?.name;
+  return affected?.missingDependency ?? unavailable?.name;
 };
 
 /** The dependencies that may explain what has happened to the instance's unit; guesses last. */
 const suspectedDependencies = (
-  { verdict, unit }: JudgedInstance,
-  { needs, guesses }: DependencyOrder,
+  { verdict, unit }: EvaluatedInstance,
+  { needs, guessedNeeds }: DependencyOrder,
 ): readonly ServiceName[] => {
-  const dependencies = [...needs, ...guesses];
+  const dependencies = [...needs, ...guessedNeeds];
   if (unit === undefined) return dependencies;
   // A missing dependency does not make systemd stop or kill a unit, so somebody else did.
   if (wasKilled(unit) || (verdict === 'down' && isIdle(unit))) return [];
@@ -124,7 +126,7 @@ const suspectedDependencies = (
 
 /** Like `blockerIn` for a dependency that must run on the same node, where a degraded instance can block, too. */
 const localBlocker = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -132,24 +134,26 @@ const localBlocker = (
   if (localInstance === undefined) return undefined;
   const failsAllChecks =
     localInstance.mayBeSymptom && localInstance.checks.every(({ verdict }) => verdict !== 'ok');
-  const isBroken = localInstance.verdict === 'degraded' && (failsAllChecks || showsOwnFault(localInstance));
+  const isBroken =
+    localInstance.verdict === 'degraded' && (failsAllChecks || showsDirectFault(localInstance));
   return isBroken ? { service: name, node: instance.node } : blockerIn(instance, name, verdicts);
 };
 
 /** The blocker for a unit in Requires=. Some of these count only where they run on the instance's node. */
 const requiredBlocker = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   name: ServiceName,
   dependencyOrder: DependencyOrder,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
-  if (dependencyOrder.onlyHere.has(name) && verdicts.onSameNode(name) === undefined) return undefined;
+  if (dependencyOrder.nodeSpecificRequires.has(name) && verdicts.onSameNode(name) === undefined)
+    return undefined;
   return blockerIn(instance, name, verdicts);
 };
 
 /** The blocker for a dependency that may run on any node. */
 const neededBlocker = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -157,14 +161,14 @@ const neededBlocker = (
   if (service === undefined) return undefined;
   if (service.instances.length > 0 && cannotServe(service, instance)) return { service: name };
   // An intermediate service may notice its loss late, such as a database that has lost its lock store.
-  return service.lacks !== undefined && instance.verdict === 'degraded'
-    ? { service: service.lacks }
+  return service.missingDependency !== undefined && instance.verdict === 'degraded'
+    ? { service: service.missingDependency }
     : undefined;
 };
 
 /** The blocker for an optional dependency, whose loss explains only a degraded instance. */
 const helpfulBlocker = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -177,7 +181,7 @@ const helpfulBlocker = (
 
 /** The blocker for a service that the instance's health endpoint reports as disconnected. */
 const disconnectedBlocker = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -204,12 +208,13 @@ const firstBlocker = (
  * Undefined if the instance is healthy, or is a cause itself.
  */
 export const blockerOf = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   dependencyOrder: DependencyOrder,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
   if (!instance.mayBeSymptom) return undefined;
-  if (dependencyOrder.isFound && instance.unit !== undefined && wasKilled(instance.unit)) return undefined;
+  if (dependencyOrder.isDiscovered && instance.unit !== undefined && wasKilled(instance.unit))
+    return undefined;
   const suspected = suspectedDependencies(instance, dependencyOrder);
   const suspectedOnSameNode = suspected.filter((name) => dependencyOrder.service.sameNode?.includes(name));
   return (
@@ -218,8 +223,8 @@ export const blockerOf = (
     ) ??
     firstBlocker(suspectedOnSameNode, (name) => localBlocker(instance, name, verdicts)) ??
     firstBlocker(suspected, (name) => neededBlocker(instance, name, verdicts)) ??
-    firstBlocker(dependencyOrder.helpful, (name) => helpfulBlocker(instance, name, verdicts)) ??
-    firstBlocker(instance.brokenLinks, (name) => disconnectedBlocker(instance, name, verdicts))
+    firstBlocker(dependencyOrder.optionalNeeds, (name) => helpfulBlocker(instance, name, verdicts)) ??
+    firstBlocker(instance.disconnectedServices, (name) => disconnectedBlocker(instance, name, verdicts))
   );
 };
 
@@ -231,8 +236,9 @@ export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number 
   REJOIN_MS + (service?.startMs ?? 0);
 
 /** The unavailable dependency that keeps the service from working; usually undefined. */
-const blockingDependencyOf = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined =>
-  state.lacks ?? state.blockedBy?.service;
+const blockingDependencyOf = (
+  state: Pick<ServiceState, 'missingDependency' | 'blockedBy'>,
+): ServiceName | undefined => state.missingDependency ?? state.blockedBy?.service;
 
 /**
  * The dependency after whose outage the service is still recovering, and since when that dependency is back. If the
@@ -240,8 +246,8 @@ const blockingDependencyOf = (state: Pick<ServiceState, 'lacks' | 'blockedBy'>):
  */
 export const recoveryOf = (
   service: Service,
-  current: Pick<ServiceState, 'lacks' | 'blockedBy'>,
-  { previous, nowMs }: Pick<JudgeInput, 'previous' | 'nowMs'>,
+  current: Pick<ServiceState, 'missingDependency' | 'blockedBy'>,
+  { previous, nowMs }: Pick<EvaluationInput, 'previous' | 'nowMs'>,
   isBack: (name: ServiceName) => boolean,
 ): ServiceState['recovers'] => {
   const previousState = previous?.services.get(service.name);

@@ -5,24 +5,24 @@
  */
 
 import {
-  type AnswerVerdict,
   failureReason,
-  isAnswer,
-  isSilence,
-  namedFault,
-  readAnswer,
-} from '../../facts/answer.ts';
-import { HUNG_PAUSE_MS, isFrontPage, isHttp, valuesOf } from '../../model/checks/kinds.ts';
+  interpretResponse,
+  isNoResponse,
+  isWrongResponse,
+  type ResponseVerdict,
+  statusFaultOf,
+} from '../../facts/health-response.ts';
+import { HUNG_COMMAND_BACKOFF_MS, isFrontPage, isHttp, responseValues } from '../../model/checks/kinds.ts';
 import type {
   CheckFacts,
   CheckSchedule,
   CheckState,
+  EvaluationOptions,
   InstanceState,
-  JudgeOptions,
 } from '../../model/cluster.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
+import { displayedAgeMs, displayedLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 
 /**
@@ -34,7 +34,7 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
  */
 export type CheckStatus = 'passing' | 'answering' | 'silent' | 'pending' | 'unseen' | 'stale';
 
-export type JudgedCheck = Omit<AnswerVerdict, 'reason'> & {
+export type EvaluatedCheck = Omit<ResponseVerdict, 'reason'> & {
   readonly status: CheckStatus;
   readonly state: CheckState;
   /**
@@ -54,10 +54,12 @@ const INTERVALS_TO_STALE = 3;
 export const DEFAULT_SLOW_MS = 750;
 
 const failingStaleMs = ({ failure, phases }: ProbeResult & { readonly ok: false }): number =>
-  failure.kind === 'hung' ? INTERVALS_TO_STALE * (phases.totalMs + HUNG_PAUSE_MS) : FAILING_STALE_MS;
+  failure.kind === 'hung'
+    ? INTERVALS_TO_STALE * (phases.totalMs + HUNG_COMMAND_BACKOFF_MS)
+    : FAILING_STALE_MS;
 
 /** How old a check's last result may be before it is stale, ms. `lag` says how far plasmatop is behind its polls. */
-export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: JudgeOptions['lag']): number =>
+export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: EvaluationOptions['lag']): number =>
   Math.max(INTERVALS_TO_STALE * intervalMs, last.ok ? 0 : failingStaleMs(last)) + (lag?.slackMs ?? 0);
 
 type Trend = 'pending' | 'passing' | 'wrong' | 'silent';
@@ -77,7 +79,7 @@ const trendOf = (facts: CheckFacts, schedule: CheckSchedule): Trend => {
       trend = 'passing';
       continue;
     }
-    const hasResponse = isAnswer(sample.failure);
+    const hasResponse = isWrongResponse(sample.failure);
     failures += 1;
     silences = hasResponse ? 0 : silences + 1;
     if (silences >= schedule.fall) trend = 'silent';
@@ -109,39 +111,39 @@ const slowLatencyMs = (facts: CheckFacts, fall: number): number | undefined => {
   return slowSamples.length >= fall ? slowSamples.at(-1)?.totalMs : undefined;
 };
 
-type CheckDefaults = CheckSchedule & Pick<JudgeOptions, 'lag'>;
+type CheckDefaults = CheckSchedule & Pick<EvaluationOptions, 'lag'>;
 
-type CheckEvaluation = Omit<JudgedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
+type CheckEvaluation = Omit<EvaluatedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
 
-const NO_EVIDENCE = { mayBeSymptom: false, brokenLinks: [] } as const;
+const NO_EVIDENCE = { mayBeSymptom: false, disconnectedServices: [] } as const;
 
 const evaluatePassing = (
   facts: CheckFacts,
   result: ProbeResult,
   schedule: CheckSchedule,
 ): CheckEvaluation => {
-  const { reason, brokenLinks, raft, clusterSize } = readAnswer(facts.target.spec, result);
-  const fromResponse = { brokenLinks, raft, clusterSize, readAtMs: result.atMs };
-  if (reason?.kind === 'answer') {
+  const { reason, disconnectedServices, raft, clusterSize } = interpretResponse(facts.target.spec, result);
+  const fromResponse = { disconnectedServices, raft, clusterSize, readAtMs: result.atMs };
+  if (reason?.kind === 'response') {
     return { ...fromResponse, status: 'answering', verdict: 'degraded', reason, mayBeSymptom: true };
   }
   const slowMs = slowLatencyMs(facts, schedule.fall);
   if (slowMs !== undefined) {
-    const slow = { kind: 'slow', ms: shownLatencyMs(slowMs) } as const;
+    const slow = { kind: 'slow', ms: displayedLatencyMs(slowMs) } as const;
     return { ...fromResponse, status: 'answering', verdict: 'degraded', reason: slow, mayBeSymptom: false };
   }
   return { ...fromResponse, status: 'passing', verdict: 'ok', reason, mayBeSymptom: false };
 };
 
-const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
-  lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
+const isLastRefusal = ({ target, lastResponse }: CheckFacts): boolean =>
+  lastResponse !== undefined && isRefusal(interpretResponse(target.spec, lastResponse).reason);
 
 const evaluateFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedule): CheckEvaluation => {
-  const hasResponse = last.ok || isAnswer(last.failure.kind);
+  const hasResponse = last.ok || isWrongResponse(last.failure.kind);
   const { reason, ...fromResponse } = hasResponse
-    ? readAnswer(facts.target.spec, last)
-    : { reason: failureReason(last.failure), brokenLinks: [] };
-  const mayBeSymptom = hasResponse || isSilence(last.failure.kind);
+    ? interpretResponse(facts.target.spec, last)
+    : { reason: failureReason(last.failure), disconnectedServices: [] };
+  const mayBeSymptom = hasResponse || isNoResponse(last.failure.kind);
   const unconfirmedFailure = { kind: 'failing', after: 'nothing', because: reason } as const;
   switch (trendOf(facts, schedule)) {
     case 'passing': {
@@ -183,7 +185,7 @@ const evaluateResults = (
   const schedule = scheduleOf(facts.target.spec, defaults);
   const ageMs = nowMs - last.atMs;
   if (ageMs > staleAfterMs(last, schedule.intervalMs, defaults.lag)) {
-    const reason = { kind: 'stale', ageMs: shownAgeMs(ageMs) } as const;
+    const reason = { kind: 'stale', ageMs: displayedAgeMs(ageMs) } as const;
     return { ...NO_EVIDENCE, status: 'stale', verdict: 'unknown', reason };
   }
   if (!last.ok && isInconclusive(last.failure.kind, facts, schedule))
@@ -195,33 +197,34 @@ const evaluateResults = (
 
 /** True for HTTP 403 or 404. For a page that users load, this is a failure only if the page was served before. */
 export const isLostPage = (reason: Reason | undefined): boolean =>
-  reason?.kind === 'answer' && ['403', '404'].includes(reason.code ?? '');
+  reason?.kind === 'response' && ['403', '404'].includes(reason.code ?? '');
 
 /** How the check shows that callers fail: a page that users load fails, or a load balancer's backend has no server. */
 const userFacingFailureOf = (
   { target: { spec }, last, lastOk }: CheckFacts,
   reason: Reason | undefined,
-): CheckState['front'] => {
+): CheckState['clientFailure'] => {
   if (isFrontPage(spec))
     return isRefusal(reason) || isLostPage(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
-  const hasTable = isHttp(spec) && spec.samples?.servers && valuesOf(last?.answer)?.[spec.samples.name];
-  if (!hasTable || reason?.kind !== 'answer') return undefined;
+  const hasTable =
+    isHttp(spec) && spec.samples?.servers && responseValues(last?.response)?.[spec.samples.name];
+  if (!hasTable || reason?.kind !== 'response') return undefined;
   // If the backend was never seen to serve and its servers are in maintenance, it was drained on purpose.
   const { detail = '' } = reason;
   return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';
 };
 
 /** Evaluates one check at `nowMs`, by its own schedule or else by `defaults`. `facts` is undefined if never polled. */
-export const judgeCheck = (
+export const evaluateCheck = (
   id: CheckState['id'],
   name: string,
   facts: CheckFacts | undefined,
   defaults: CheckDefaults,
   nowMs: number,
-): JudgedCheck => {
+): EvaluatedCheck => {
   const { verdict, reason, ...evaluation } = evaluateResults(facts, defaults, nowMs);
-  const front = facts && userFacingFailureOf(facts, reason);
-  return { ...evaluation, state: { id, name, verdict, reason, ...(front && { front }) } };
+  const clientFailure = facts && userFacingFailureOf(facts, reason);
+  return { ...evaluation, state: { id, name, verdict, reason, ...(clientFailure && { clientFailure }) } };
 };
 
 /**
@@ -232,30 +235,32 @@ const REFUSAL_CODES = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING|exit \d+)$/u;
 
 /** The reason means that the service answers, but rejects the request. */
 export const isRefusal = (reason: Reason | undefined): boolean =>
-  (reason?.kind === 'answer' &&
+  (reason?.kind === 'response' &&
     REFUSAL_CODES.test(reason.code ?? '') &&
     // A member without a leader may be in an election; the quorum state decides about that.
-    reason.flaws.every(({ kind }) => kind !== 'no-leader')) ||
+    reason.defects.every(({ kind }) => kind !== 'no-leader')) ||
   // The service refused before, and fails now, but not often enough yet to count as silent.
   (reason?.kind === 'failing' && reason.after === 'refusal');
 
 /** True if the instance reports that it rejects clients or writes. A candidate in an election does not count. */
-export const reportsRefusal = ({ verdict, checks, raft }: Omit<Instance, 'unreachable'>): boolean =>
-  verdict === 'degraded' && raft !== 'candidate' && checks.some(({ reason }) => namedFault(reason)?.refuses);
+export const reportsRefusal = ({ verdict, checks, raft }: Omit<ServingFacts, 'unreachable'>): boolean =>
+  verdict === 'degraded' &&
+  raft !== 'candidate' &&
+  checks.some(({ reason }) => statusFaultOf(reason)?.refuses);
 
 /** The instance runs but rejects its callers: it reports so, or every check is answered with a refusal. */
-export const isRefusing = (instance: Omit<Instance, 'unreachable'>): boolean => {
+export const isRefusing = (instance: Omit<ServingFacts, 'unreachable'>): boolean => {
   const { verdict, checks } = instance;
   if (reportsRefusal(instance)) return true;
   return verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
 };
 
-export type Instance = Pick<InstanceState, 'verdict' | 'checks' | 'raft' | 'fixedRole'> & {
+export type ServingFacts = Pick<InstanceState, 'verdict' | 'checks' | 'raft' | 'fixedRole'> & {
   readonly unreachable: boolean;
 };
 
 /** The instance does no work: it is down, blocked, unreachable, or refuses every request. */
-export const isNotServing = (instance: Instance): boolean =>
+export const isNotServing = (instance: ServingFacts): boolean =>
   instance.verdict === 'down' ||
   instance.verdict === 'blocked' ||
   instance.unreachable ||
@@ -265,7 +270,7 @@ export const isNotServing = (instance: Instance): boolean =>
  * True if only standbys serve, and none of them takes over automatically. Either the primary is known to be down, or no
  * standby receives data from a primary.
  */
-export const isPrimaryLost = (members: readonly Instance[]): boolean => {
+export const isPrimaryLost = (members: readonly ServingFacts[]): boolean => {
   const { serving = [], lost = [] } = Object.groupBy(members, (member) =>
     isNotServing(member) ? 'lost' : 'serving',
   );
@@ -277,7 +282,7 @@ export const isPrimaryLost = (members: readonly Instance[]): boolean => {
 };
 
 /** True if no member serves clients. Followers cannot stand in for a leader that refuses requests or is lost. */
-export const isNoneServing = (members: readonly Instance[]): boolean => {
+export const isNoneServing = (members: readonly ServingFacts[]): boolean => {
   if (isPrimaryLost(members)) return true;
   const isLeaderRefusing = members.some((member) => member.raft === 'leader' && reportsRefusal(member));
   return members.every(

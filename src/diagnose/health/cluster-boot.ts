@@ -9,18 +9,18 @@ import type { ServiceName } from '../../model/topology.ts';
 import {
   BOOT_MAX_MS,
   elapsedOnNode,
-  freshPoll,
   hasJob,
-  isLooping,
-  isRecurring,
+  isInRestartLoop,
+  isTriggeredOneshot,
   isUp,
   phaseOf,
+  snapshotIfFresh,
   unitIn,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { reasonCell } from '../reasons/text.ts';
-import { REJOIN_MS, showsOwnFault } from './blocked.ts';
-import type { JudgeInput, NodeContext } from './judge-input.ts';
-import type { JudgedInstance } from './judge-instance.ts';
+import { REJOIN_MS, showsDirectFault } from './blocked.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
 
 const isStartingFirstTime = (unit: UnitFacts): boolean => hasJob(unit) && unit.activeEnterMs === undefined;
 
@@ -28,33 +28,37 @@ const isStartingFirstTime = (unit: UnitFacts): boolean => hasJob(unit) && unit.a
  * The console has seen the unit come up for the first time, so recently that its clients may not have noticed. A unit
  * that came up before the console started does not count, because a failing instance may have worked since then.
  */
-const hasJustComeUp = (unit: UnitFacts, snapshot: NodeUnits, { facts, nowMs }: JudgeInput): boolean => {
+const hasJustComeUp = (unit: UnitFacts, snapshot: NodeUnits, { facts, nowMs }: EvaluationInput): boolean => {
   const agoMs = elapsedOnNode(snapshot, unit.activeEnterMs, nowMs) ?? Infinity;
   return agoMs < Math.min(REJOIN_MS, nowMs - facts.startedAtMs) && !unit.activeExitMs;
 };
 
 /** Returns the units of all nodes that start for the first time, have just done so, or are kept from it by a step. */
-const bootingUnits = (input: JudgeInput, instances: readonly JudgedInstance[]): readonly UnitFacts[] => [
+const bootingUnits = (
+  input: EvaluationInput,
+  instances: readonly EvaluatedInstance[],
+): readonly UnitFacts[] => [
   ...instances.flatMap(({ unmet, unit }) => (unmet !== undefined && unit && !isUp(unit) ? unit : [])),
   ...[...input.facts.units.values()].flatMap((snapshot) =>
-    (freshPoll(snapshot, input.nowMs)?.units ?? []).filter(
-      (unit) => !isRecurring(unit) && (isStartingFirstTime(unit) || hasJustComeUp(unit, snapshot, input)),
+    (snapshotIfFresh(snapshot, input.nowMs)?.units ?? []).filter(
+      (unit) =>
+        !isTriggeredOneshot(unit) && (isStartingFirstTime(unit) || hasJustComeUp(unit, snapshot, input)),
     ),
   ),
 ];
 
 /** The unit has recently started for the first time since its node booted, and only its checks fail. */
-const failsOnlyChecks = (instance: JudgedInstance): boolean => {
+const failsOnlyChecks = (instance: EvaluatedInstance): boolean => {
   const { verdict, unit, upMs = Infinity, unmet, checks } = instance;
   return (
     (verdict === 'degraded' || verdict === 'down') &&
     unit !== undefined &&
     isUp(unit) &&
     !unit.activeExitMs &&
-    !isLooping(unit) &&
+    !isInRestartLoop(unit) &&
     upMs < BOOT_MAX_MS &&
     unmet === undefined &&
-    !showsOwnFault(instance) &&
+    !showsDirectFault(instance) &&
     checks.every(({ reason }) => reason?.kind !== 'certificate')
   );
 };
@@ -63,10 +67,10 @@ const failsOnlyChecks = (instance: JudgedInstance): boolean => {
 const FIRST_CHECKS_MS = 5000;
 
 /** One of the failing checks has passed in the present run of the unit. */
-const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: JudgeInput): boolean =>
-  checks.some(({ id, verdict, front }) => {
+const hasWorked = ({ checks, upMs = 0 }: EvaluatedInstance, { facts, nowMs }: EvaluationInput): boolean =>
+  checks.some(({ id, verdict, clientFailure }) => {
     const passedAtMs = facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY;
-    return verdict !== 'ok' && passedAtMs > nowMs - upMs + (front ? FIRST_CHECKS_MS : 0);
+    return verdict !== 'ok' && passedAtMs > nowMs - upMs + (clientFailure ? FIRST_CHECKS_MS : 0);
   });
 
 /**
@@ -74,12 +78,12 @@ const hasWorked = ({ checks, upMs = 0 }: JudgedInstance, { facts, nowMs }: Judge
  * copies the data of a primary, for example, stops the replica until it is done.
  */
 const isStoppedDuringStep = (
-  { node, verdict, unit }: JudgedInstance,
-  { topology, facts, nowMs }: JudgeInput,
+  { node, verdict, unit }: EvaluatedInstance,
+  { topology, facts, nowMs }: EvaluationInput,
 ): boolean => {
   if (verdict !== 'down' || unit === undefined || !['inactive', 'stopping'].includes(phaseOf(unit)))
     return false;
-  const snapshot = freshPoll(facts.units.get(node), nowMs);
+  const snapshot = snapshotIfFresh(facts.units.get(node), nowMs);
   const stoppedMs = Math.max(unit.activeExitMs ?? 0, unit.inactiveEnterMs ?? 0);
   return topology.firstBoot.steps.some((step) => {
     const stepUnit = unitIn(snapshot, step.unit);
@@ -95,13 +99,13 @@ const isStoppedDuringStep = (
   });
 };
 
-const asWaiting = (instance: JudgedInstance): JudgedInstance => {
+const asWaiting = (instance: EvaluatedInstance): EvaluatedInstance => {
   const reason = { kind: 'awaits-boot', because: instance.reason } as const;
   return {
     ...instance,
     verdict: 'starting',
     reason,
-    word: reasonCell(reason),
+    label: reasonCell(reason),
     hasTimeToStart: true,
     overdue: false,
   };
@@ -113,12 +117,12 @@ const asWaiting = (instance: JudgedInstance): JudgedInstance => {
  * or while a step may have stopped it.
  */
 export const withBootGrace = (
-  input: JudgeInput,
+  input: EvaluationInput,
   contexts: readonly NodeContext[],
-  instances: readonly JudgedInstance[],
-): readonly JudgedInstance[] => {
+  instances: readonly EvaluatedInstance[],
+): readonly EvaluatedInstance[] => {
   const joining = new Set<ServiceName>(contexts.flatMap((context) => context.joining));
-  const mayWait = (instance: JudgedInstance): boolean =>
+  const mayWait = (instance: EvaluatedInstance): boolean =>
     isStoppedDuringStep(instance, input) ||
     (failsOnlyChecks(instance) && (!hasWorked(instance, input) || joining.has(instance.service)));
   if (input.isHypothetical || !instances.some(mayWait)) return instances;

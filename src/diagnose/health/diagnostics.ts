@@ -6,13 +6,13 @@
 
 import { newLinesOn } from '../../logs/new-lines.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import type { Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
+import type { ListeningSocket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp, membersOf, nodeByName } from '../../model/lookup.ts';
+import { isSshUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import { dependenciesOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isFailing, isUp } from '../../model/unit.ts';
-import { showsOwnFault } from './blocked.ts';
+import { isFailing, isUp } from '../../model/unit-state.ts';
+import { showsDirectFault } from './blocked.ts';
 
 /** A fault that the diagnostics prove. */
 export type DiagnosedFault =
@@ -43,7 +43,7 @@ export const unitDiagnosticsOf = (
 ): UnitDiagnostics | undefined => {
   const { node, service, unit } = instance;
   const diagnostics = cluster.facts.diagnostics.get(node)?.instances.find((one) => one.service === service);
-  if (diagnostics === undefined || !needsDiagnostics(instance) || !isLinkUp(cluster, node)) return undefined;
+  if (diagnostics === undefined || !needsDiagnostics(instance) || !isSshUp(cluster, node)) return undefined;
   const failureTimes = failingChecks(instance, cluster).flatMap(
     ({ firstFailure }) => firstFailure?.atMs ?? [],
   );
@@ -67,21 +67,21 @@ export const partnersOf = (
 };
 
 /** The instance runs, and its checks report a problem, hang or are slow. An unreachable partner could cause that. */
-export const mayLackPartner = (instance: InstanceState): boolean =>
+export const mayHaveUnreachablePartner = (instance: InstanceState): boolean =>
   isUp(instance.unit) &&
-  !showsOwnFault(instance) &&
+  !showsDirectFault(instance) &&
   instance.checks.some(
     ({ reason }) =>
-      reason?.kind === 'answer' ||
+      reason?.kind === 'response' ||
       reason?.kind === 'slow' ||
       (reason?.kind === 'no-answer' && reason.failure === 'timeout'),
   );
 
 /** Whether only the socket's own node can connect to it. */
-export const isLoopback = ({ address = '' }: Socket): boolean =>
+export const isLoopback = ({ address = '' }: ListeningSocket): boolean =>
   address.startsWith('127.') || address === '::1';
 
-const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly Socket[] =>
+const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly ListeningSocket[] =>
   unitDiagnostics?.sockets?.filter((socket) => socket.port === port) ?? [];
 
 /**
@@ -122,7 +122,7 @@ const portFault = (
  * Finds a foreign unit that holds the service's port. Two services may share a port on different addresses, so a socket
  * bound to one address counts only if the service has logged the conflict. systemd may hold the port for a socket unit.
  */
-export const heldPort = (
+export const portConflictOf = (
   { service, sockets = [] }: UnitDiagnostics,
   node: string,
   { topology, facts }: Pick<ClusterHealth, 'topology' | 'facts'>,
@@ -134,7 +134,7 @@ export const heldPort = (
     name !== 'init.scope' &&
     !name.endsWith('.socket') &&
     serviceByUnit(topology, name) === undefined;
-  const hasConflictingAddress = (socket: Socket): boolean =>
+  const hasConflictingAddress = (socket: ListeningSocket): boolean =>
     socket.address === undefined || (logsConflict && (!isLoopback(socket) || socket.address === '127.0.0.1'));
   const { port, unit, uid } =
     sockets.find((socket) => isForeignUnit(socket.unit) && hasConflictingAddress(socket)) ?? {};
@@ -163,7 +163,7 @@ export const diagnosedFaultOf = (
 ): DiagnosedFault | undefined => {
   const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
   if (unitDiagnostics === undefined) return undefined;
-  if (!isUp(instance.unit)) return heldPort(unitDiagnostics, instance.node, cluster);
+  if (!isUp(instance.unit)) return portConflictOf(unitDiagnostics, instance.node, cluster);
   const { tasks } = unitDiagnostics;
   if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'no-tasks', limit: tasks.limit };
   // A port whose connections are answered slowly is congested, and not filtered.
@@ -173,14 +173,16 @@ export const diagnosedFaultOf = (
   const [portProblem] = failingChecks(instance, cluster)
     .filter(({ target }) => !slowPorts?.includes(target.port))
     .flatMap((check) => portFault(unitDiagnostics, check) ?? []);
-  return portProblem ?? (mayLackPartner(instance) ? nameResolutionFault(instance, cluster) : undefined);
+  return (
+    portProblem ?? (mayHaveUnreachablePartner(instance) ? nameResolutionFault(instance, cluster) : undefined)
+  );
 };
 
 const gotThrough = ({ end }: UnitDiagnostics['tries'][number]): boolean =>
   end === 'accepted' || end === 'refused';
 
 /** The test connections of all nodes to a port of `node`. `isThrough` means accepted or refused, and so not dropped. */
-export const triesTo = ({ facts }: ClusterHealth, node: string, port: number) =>
+export const testConnectionsTo = ({ facts }: ClusterHealth, node: string, port: number) =>
   [...facts.diagnostics].flatMap(([from, { instances }]) =>
     instances
       .flatMap(({ tries }) => tries)
@@ -195,10 +197,10 @@ export const triesTo = ({ facts }: ClusterHealth, node: string, port: number) =>
  */
 const shouldConnect = (from: string, to: string, port: number, cluster: ClusterHealth): boolean => {
   const { processStats } = cluster.facts;
-  const isOpenToOtherNodes = triesTo(cluster, to, port).some(
+  const isOpenToOtherNodes = testConnectionsTo(cluster, to, port).some(
     (attempt) => attempt.from !== to && attempt.isThrough,
   );
-  const isSshDroppedToo = triesTo(cluster, to, SSH_PORT).some(
+  const isSshDroppedToo = testConnectionsTo(cluster, to, SSH_PORT).some(
     (attempt) => attempt.from === from && !attempt.isThrough,
   );
   const hasWaitingClient = (processStats.get(from)?.unanswered ?? []).some(({ host }) =>
@@ -208,11 +210,11 @@ const shouldConnect = (from: string, to: string, port: number, cluster: ClusterH
 };
 
 /** The partners that the console can reach, but test connections from the instance's node cannot. */
-export const unreachedBy = (
+export const unreachablePartnersOf = (
   instance: InstanceState,
   cluster: ClusterHealth,
 ): readonly { readonly to: InstanceState; readonly port: number }[] => {
-  const tries = mayLackPartner(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
+  const tries = mayHaveUnreachablePartner(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
   if (tries === undefined) return [];
   const nodeAttempts =
     cluster.facts.diagnostics.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
@@ -221,7 +223,8 @@ export const unreachedBy = (
   );
   return partnersOf(instance, cluster).flatMap((to) => {
     const attempt = tries.find(({ node, service }) => node === to.node && service === to.service);
-    const respondsToConsole = isUp(to.unit) && !showsOwnFault(to) && ['ok', 'degraded'].includes(to.verdict);
+    const respondsToConsole =
+      isUp(to.unit) && !showsDirectFault(to) && ['ok', 'degraded'].includes(to.verdict);
     const isFiltered = diagnosedFaultOf(to, cluster)?.kind === 'filtered';
     if (!attempt || gotThrough(attempt) || !respondsToConsole || isFiltered || reachedNodes.includes(to.node))
       return [];

@@ -6,15 +6,14 @@
 
 import type { StepState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
-import { checkedContainer, type Program } from '../../model/inside.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
+import { checkedContainer, type Program } from '../../model/unit-internals.ts';
 import {
   BOOT_MAX_MS,
   elapsedOnNode,
-  endOf,
   hasFailed,
   isBootOver,
   isDisabled,
@@ -26,10 +25,11 @@ import {
   isUp,
   phaseOf,
   skippedBy,
+  unitEndOf,
   unitIn,
-  wasDropped,
-} from '../../model/unit.ts';
-import type { FailedUnits } from './judge-input.ts';
+  wasStartJobDropped,
+} from '../../model/unit-state.ts';
+import type { FailedUnits } from './evaluation-input.ts';
 import { inactiveReasonOf } from './unit-verdict.ts';
 
 type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
@@ -46,7 +46,7 @@ const evaluateIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Ste
     return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactiveReason.by };
   if (inactiveReason.kind === 'stopped' || !isBootOver(snapshot)) return undefined;
   // systemd has dropped the step together with a unit that it requires, which somebody has started since.
-  const droppedWith = wasDropped(unit)
+  const droppedWith = wasStartJobDropped(unit)
     ? step.requires.find((name) => isUp(unitIn(snapshot, name)))
     : undefined;
   const requiredUnit = inactiveReason.kind === 'left-behind' ? inactiveReason.after : droppedWith;
@@ -70,7 +70,7 @@ const evaluateStep = (
     const tries = (unit.restarts ?? 0) + 1;
     return {
       state: 'failed',
-      reason: { kind: 'step-failed', final: hasFailed(unit), end: endOf(unit), tries },
+      reason: { kind: 'step-failed', final: hasFailed(unit), end: unitEndOf(unit), tries },
     };
   }
   if (skippedBy(unit) === 'assertion') {
@@ -90,7 +90,7 @@ const evaluateStep = (
 };
 
 /** The node's steps that have a problem, in topology order. A lasting problem keeps its `sinceMs`. */
-export const stepsOf = (
+export const problemStepsOf = (
   topology: Topology,
   snapshot: NodeUnits | undefined,
   previousSteps: readonly StepState[],
@@ -149,9 +149,9 @@ export const heldStep = (steps: readonly StepState[], service: string): StepStat
   );
 
 /** A node's list of failed units is truncated to this length. */
-export const FAILED_UNITS_KEPT = 200;
+export const MAX_FAILED_UNITS = 200;
 
-const NONE_FAILED: FailedUnits = { watched: [], others: [] };
+const NONE_FAILED: FailedUnits = { watched: [], unwatched: [] };
 
 /**
  * Lists a node's failed units, except for the `ignored` ones. The snapshot has only the units that the topology names,
@@ -176,6 +176,6 @@ export const findFailedUnits = (
   const unwatched = listedByHost.filter(isUnwatched).filter(isReported);
   const isListIncomplete =
     (isSystemDegraded(snapshot) && failed.length + listedByHost.length === 0) ||
-    (listedByHost.length >= FAILED_UNITS_KEPT && unwatched.length === 0);
-  return { watched, others: isListIncomplete ? undefined : unwatched };
+    (listedByHost.length >= MAX_FAILED_UNITS && unwatched.length === 0);
+  return { watched, unwatched: isListIncomplete ? undefined : unwatched };
 };

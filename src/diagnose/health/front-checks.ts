@@ -5,11 +5,13 @@
  */
 import type { CheckState, InstanceState } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 
 /** The instance's failing front checks. A load balancer's table comes first, because it names the backend. */
 export const failingFronts = ({ checks }: Pick<InstanceState, 'checks'>): readonly CheckState[] =>
-  ['no-server', 'drained', 'page'].flatMap((kind) => checks.filter(({ front }) => front === kind));
+  ['no-server', 'drained', 'page'].flatMap((kind) =>
+    checks.filter(({ clientFailure }) => clientFailure === kind),
+  );
 
 /** A front check that fails on every running instance of a service; usually undefined. */
 export const frontFailingEverywhere = (
@@ -22,7 +24,7 @@ export const frontFailingEverywhere = (
     )
     .map(failingFronts);
   // A drained backend alone is no outage: it may be the idle half of a blue/green pair.
-  if (firstMemberChecks?.every(({ front }) => front === 'drained')) return undefined;
+  if (firstMemberChecks?.every(({ clientFailure }) => clientFailure === 'drained')) return undefined;
   return firstMemberChecks?.find(({ name }) =>
     otherMembersChecks.every((checks) => checks.some((one) => one.name === name)),
   );
@@ -32,5 +34,6 @@ export const frontFailingEverywhere = (
 export const hasHangingPages = ({ unit, checks }: InstanceState): boolean =>
   isUp(unit) &&
   checks.some(
-    ({ front, reason }) => front === 'page' && reason?.kind === 'no-answer' && reason.failure === 'timeout',
+    ({ clientFailure, reason }) =>
+      clientFailure === 'page' && reason?.kind === 'no-answer' && reason.failure === 'timeout',
   );

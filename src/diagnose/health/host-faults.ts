@@ -4,7 +4,7 @@
  * their data there; `isChosen` marks a mount that is read-only on purpose. Outdated readings show no fault. Pure.
  */
 
-import { isFresh, SLOPE_MS } from '../../facts/host-samples.ts';
+import { FILL_RATE_MIN_MS, isFresh } from '../../facts/host-samples.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type {
   ClockFault,
@@ -20,7 +20,7 @@ import type {
 } from '../../model/host.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 
 const FILLING_HORIZON_MS = 2 * 3_600_000;
 const HOUR_MS = 3_600_000;
@@ -33,7 +33,7 @@ const NEARLY_FULL_KIB = 1024 * 1024;
 /** A clock offset of this size or more disturbs certificates, leases and the order of log lines, ms. */
 const CLOCK_LIMIT_MS = 5000;
 type HostReadings = Pick<HostHistory, 'now' | 'before' | 'between'>;
-type HostShortages = Pick<HostHistory, 'now' | 'lacks'>;
+type HostShortages = Pick<HostHistory, 'now' | 'shortages'>;
 
 const isWithin = (path: string, mount: string): boolean =>
   mount === '/' || path === mount || path.startsWith(`${mount}/`);
@@ -61,7 +61,7 @@ const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => 
 const fullInMs = (fileSystem: FileSystem, { now, before }: HostReadings): number | undefined => {
   const [mount] = fileSystem.mounts;
   const earlierReading = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
-  if (before === undefined || earlierReading === undefined || now.atMs - before.atMs < SLOPE_MS)
+  if (before === undefined || earlierReading === undefined || now.atMs - before.atMs < FILL_RATE_MIN_MS)
     return undefined;
   const kibPerMs = (earlierReading.freeKib - fileSystem.freeKib) / (now.atMs - before.atMs);
   const ms = kibPerMs > 0 ? fileSystem.freeKib / kibPerMs : Number.POSITIVE_INFINITY;
@@ -124,7 +124,7 @@ export const clockFaultsOf = (
 };
 
 const isExhausted = (resource: ScarceResource, history: HostShortages | undefined, nowMs: number): boolean =>
-  history?.lacks?.includes(resource) === true && isFresh(history, nowMs);
+  history?.shortages?.includes(resource) === true && isFresh(history, nowMs);
 
 export const memoryFaultsOf = (history: HostShortages | undefined, nowMs: number): readonly MemoryFault[] =>
   isExhausted('memory', history, nowMs) ? [{ kind: 'memory' }] : [];

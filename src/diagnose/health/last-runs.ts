@@ -3,28 +3,28 @@
  * left stopped looks exactly like one that was retired on purpose. Only this record tells the two apart. Pure.
  */
 
-import type { Placed } from '../../model/cluster.ts';
+import type { ManagedPlacement } from '../../model/cluster-schema.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { LastRun } from '../../model/service-history.ts';
 import { isSystemOrJob } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isIdle, isMissing, isSystemStopping, isUp, unitIn } from '../../model/unit.ts';
-import type { JudgeInput } from './judge-input.ts';
+import { isIdle, isMissing, isSystemStopping, isUp, unitIn } from '../../model/unit-state.ts';
+import type { EvaluationInput } from './evaluation-input.ts';
 
 /** Identifies a boot. A soft reboot keeps the boot id. */
 const bootOf = ({ bootId = '', softReboots }: NodeUnits): string =>
   softReboots ? `${bootId}+${softReboots}` : bootId;
 
 /** The runs as of the previous evaluation, or else as an earlier process has saved them. */
-export const earlierRuns = ({ previous, options }: JudgeInput, { name }: Service): readonly LastRun[] =>
+export const earlierRuns = ({ previous, options }: EvaluationInput, { name }: Service): readonly LastRun[] =>
   previous?.services.get(name)?.lastRuns ?? options.history?.find((one) => one.name === name)?.lastRuns ?? [];
 
 const isEndedByShutdown = (boot: string, snapshot: NodeUnits): boolean =>
   boot !== bootOf(snapshot) || isSystemStopping(snapshot);
 
 /** Whether the instance, which is down now, ran until its node shut down, as far as was observed. */
-export const ranUntilShutdown = (input: JudgeInput, service: Service, node: NodeName): boolean => {
+export const ranUntilShutdown = (input: EvaluationInput, service: Service, node: NodeName): boolean => {
   const run = earlierRuns(input, service).find((one) => one.node === node);
   const snapshot = input.facts.units.get(node);
   return run !== undefined && snapshot !== undefined && isEndedByShutdown(run.boot, snapshot);
@@ -43,12 +43,12 @@ const lastBoot = (service: Service, snapshot: NodeUnits | undefined, previousBoo
 
 /** Updates the runs of a service's members. Undefined with a topology file, which says itself what should run. */
 export const lastRunsOf = (
-  input: JudgeInput,
+  input: EvaluationInput,
   service: Service,
   members: readonly { readonly node: NodeName }[],
-  placed: Placed | undefined,
+  placed: ManagedPlacement | undefined,
 ): readonly LastRun[] | undefined => {
-  if (!input.topology.isFound || isSystemOrJob(service)) return undefined;
+  if (!input.topology.isDiscovered || isSystemOrJob(service)) return undefined;
   const bootByNode = new Map(earlierRuns(input, service).map(({ node, boot }) => [node, boot]));
   for (const { node } of members) {
     const boot = lastBoot(service, input.facts.units.get(node), bootByNode.get(node));

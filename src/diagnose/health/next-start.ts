@@ -4,17 +4,17 @@
  * lists the files that it uses, called parts, such as its program and its configuration. Pure.
  */
 
-import { ourTimeAt } from '../../facts/node-clock.ts';
+import { localTimeAt } from '../../facts/node-clock.ts';
 import { blamesNode } from '../../logs/known-errors.ts';
 import { newLinesOn } from '../../logs/new-lines.ts';
-import { lastWords } from '../../logs/runs.ts';
-import type { Change } from '../../model/change.ts';
+import { finalRecordsOf } from '../../logs/runs.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { changesOn } from '../../model/lookup.ts';
 import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';
+import type { Change } from '../../model/node-changes.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
-import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit.ts';
-import { missesBoot } from './placed.ts';
+import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit-state.ts';
+import { isNotStartedAtBoot } from './placed-services.ts';
 
 type Member = Pick<InstanceState, 'service' | 'node' | 'verdict' | 'reason' | 'unit'>;
 
@@ -43,20 +43,22 @@ const isNewerThanProcess = (facts: ClusterFacts, member: Member, part: ManifestP
   if (currentManifest(facts, member)?.parts.some(({ path, isNewer }) => isNewer && path === part.path))
     return true;
   const beganMs = member.unit?.activeEnterMs;
-  const startedMs = beganMs && ourTimeAt(facts.clocks.get(member.node) ?? [], beganMs);
+  const startedMs = beganMs && localTimeAt(facts.clocks.get(member.node) ?? [], beganMs);
   const writtenMs = changedAt(facts, member, part);
   return startedMs && writtenMs ? writtenMs > startedMs : undefined;
 };
 
 /** Both members have the same file: by its hash, by its package's version, or else by when it was written. */
 const hasSameFile = (facts: ClusterFacts, member: Member, other: Member, part: ManifestPart): boolean => {
-  const [ourManifest, theirManifest] = [manifestOf(facts, member), manifestOf(facts, other)];
+  const ourManifest = manifestOf(facts, member);
+  const theirManifest = manifestOf(facts, other);
   const theirPart = theirManifest?.parts.find(({ path }) => path === part.path);
   if (theirPart === undefined) return false;
   if (part.hash !== undefined && theirPart.hash !== undefined) return part.hash === theirPart.hash;
   if (part.role === 'program' && ourManifest?.package && theirManifest?.package)
     return ourManifest.package.version === theirManifest.package.version;
-  const [ourChangeMs, theirChangeMs] = [changedAt(facts, member, part), changedAt(facts, other, part)];
+  const ourChangeMs = changedAt(facts, member, part);
+  const theirChangeMs = changedAt(facts, other, part);
   return (
     ourChangeMs !== undefined &&
     theirChangeMs !== undefined &&
@@ -76,7 +78,7 @@ export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): r
           diagnosedService === service &&
           sockets.some((socket) => socket.unit !== unit.unit && socket.unit?.endsWith('.service')),
       );
-    return !isPortHeld && !blamesNode(lastWords(unit, newLinesOn(facts, node, unit.unit).lines));
+    return !isPortHeld && !blamesNode(finalRecordsOf(unit, newLinesOn(facts, node, unit.unit).lines));
   });
 
 /** Why the next start of a running member will fail; usually undefined. `members`: all instances of its service. */
@@ -115,7 +117,11 @@ export const withNextStart = <T extends Member>(members: readonly T[], facts: Cl
     if (member.verdict !== 'ok' || member.reason?.kind === 'contradicted') return member;
     const { node, unit } = member;
     const isSkippedAtBoot =
-      member.reason === undefined && !isManaged && unit && isUp(unit) && missesBoot(facts, node, unit);
+      member.reason === undefined &&
+      !isManaged &&
+      unit &&
+      isUp(unit) &&
+      isNotStartedAtBoot(facts, node, unit);
     const reason: Reason | undefined =
       predictedStartFailure(facts, member, members, failedMembers) ??
       (isSkippedAtBoot ? { kind: 'unit-note', how: 'disabled' } : undefined);

@@ -1,30 +1,29 @@
 /**
- * Evaluates a node in two stages. `contextJudge` first finds what all instances (the services on that node) have in
+ * Evaluates a node in two stages. `nodeContextEvaluator` first finds what all instances (the services on that node) have in
  * common, such as whether the node is reachable or booting, and which host faults it has. Once the instances have been
- * evaluated with that context, `judgeNode` gives the node its own verdict. Pure.
+ * evaluated with that context, `evaluateNode` gives the node its own verdict. Pure.
  */
 
-import type { CheckFacts, InstanceState, NodeState, Overdue } from '../../model/cluster.ts';
+import type { CheckFacts, InstanceState, NodeState, OverdueChecks } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import { note } from '../../model/reason.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import type { Placements } from '../../model/topology/placements.ts';
-import { freshPoll, isActivating, isUp, unitIn } from '../../model/unit.ts';
+import { isActivating, isUp, snapshotIfFresh, unitIn } from '../../model/unit-state.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
-import { joined } from '../reasons/row.ts';
-import { POWER } from '../reasons/services.ts';
-import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
+import { POWER_TRANSITION_TEXTS } from '../reasons/instance-reasons.ts';
+import { joinWithCommas } from '../reasons/row.ts';
+import { localFaultOfReason, reasonText } from '../reasons/text.ts';
 import { lostBackendsOn } from './backends.ts';
-import { heldPort } from './diagnostics.ts';
-import { findFailedUnits, isStepCause, joiningServices, stepsOf } from './failed-steps.ts';
+import { portConflictOf } from './diagnostics.ts';
+import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
+import { findFailedUnits, isStepCause, joiningServices, problemStepsOf } from './failed-steps.ts';
 import { commonClockMs, hostFaultsOf } from './host-faults.ts';
-import { readingsOn } from './inside.ts';
-import type { JudgeInput, NodeContext } from './judge-input.ts';
-import { awaitsFirstPoll, isAnswering, isSnapshotDue, powerOf } from './power.ts';
+import { innerReadingsOn } from './internal-faults.ts';
+import { awaitsFirstPoll, hasServiceResponse, isSnapshotDue, powerOf } from './power.ts';
 import { slowLinks, unansweredByNode, unansweredServices } from './process-stats.ts';
 import {
-  answering,
   hasSilence,
   isReachable,
   isResponding,
@@ -32,6 +31,7 @@ import {
   isUndecided,
   type Responses,
   responsesOf,
+  responsivenessOf,
 } from './reachability.ts';
 import { countVerdicts, isWorse, SEVERITY, worst } from './rollup.ts';
 
@@ -47,30 +47,31 @@ type NetworkEvidence = {
  * returning host responds before systemd can be polled, so it gets the same grace as all nodes at startup.
  */
 const wakingSinceMs = (
-  { facts, options, nowMs, previous, isHypothetical }: JudgeInput,
+  { facts, options, nowMs, previous, isHypothetical }: EvaluationInput,
   name: NodeName,
   checks: readonly CheckFacts[],
 ): number | undefined => {
   const previousState = previous?.nodes.get(name);
   const hasJustReturned =
-    previousState?.reachable === false && (previousState.power !== 'booting' || checks.some(isAnswering));
+    previousState?.reachable === false &&
+    (previousState.power !== 'booting' || checks.some(hasServiceResponse));
   const wokeMs = hasJustReturned ? nowMs : previousState?.wokeMs;
   if (isHypothetical || wokeMs === undefined) return undefined;
   const isWaking =
-    nowMs - wokeMs < options.firstPollMs && isSnapshotDue(facts.links.get(name), facts.units.get(name));
+    nowMs - wokeMs < options.firstPollMs && isSnapshotDue(facts.connections.get(name), facts.units.get(name));
   return isWaking ? wokeMs : undefined;
 };
 
 /** The part of a node's context that says whether the node is reachable, booting or shutting down. */
 const reachabilityOf = (
-  input: JudgeInput,
+  input: EvaluationInput,
   name: NodeName,
   checks: readonly CheckFacts[],
   { hasReachedAnyNode, isSilenceUndecided }: NetworkEvidence,
 ): Pick<
   NodeContext,
   | 'reachable'
-  | 'answers'
+  | 'responds'
   | 'allTimedOut'
   | 'awaitsFirstPoll'
   | 'wokeMs'
@@ -80,10 +81,10 @@ const reachabilityOf = (
 > => {
   const { facts, options, nowMs, previous, isHypothetical } = input;
   const snapshot = facts.units.get(name);
-  const connection = facts.links.get(name);
+  const connection = facts.connections.get(name);
   const previousState = previous?.nodes.get(name);
   const wasUnreachable = previousState?.reachable === false;
-  const checkResponses = answering(checks, options);
+  const checkResponses = responsivenessOf(checks, options);
   const { power, refusingSinceMs } = powerOf(checks, snapshot, connection, options, nowMs, previousState);
 
   // Discovery may replace the checks of a lost node. The new ones have not failed yet, but that is no sign of life.
@@ -91,7 +92,7 @@ const reachabilityOf = (
   const isSilentOverSsh =
     (checks.length === 0 || isStillLost) && hasReachedAnyNode && isSshSilent(connection);
   const responds = !isSilentOverSsh && isReachable(checkResponses, snapshot, options, nowMs);
-  const missesResponses = checkResponses.answers ? hasSilence(checks) : !responds;
+  const missesResponses = checkResponses.responds ? hasSilence(checks) : !responds;
   const isCauseUnknown =
     isHypothetical !== true && power === undefined && missesResponses && isSilenceUndecided();
   // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
@@ -100,8 +101,8 @@ const reachabilityOf = (
   const wokeMs = reachable ? wakingSinceMs(input, name, checks) : undefined;
   return {
     reachable,
-    answers: checkResponses.answers,
-    allTimedOut: reachable && !isCauseUnknown && !checkResponses.answers && checkResponses.allTimedOut,
+    responds: checkResponses.responds,
+    allTimedOut: reachable && !isCauseUnknown && !checkResponses.responds && checkResponses.allTimedOut,
     awaitsFirstPoll: wokeMs !== undefined || awaitsFirstPoll(name, checks, facts, options, nowMs),
     wokeMs,
     refusingSinceMs,
@@ -114,8 +115,8 @@ const reachabilityOf = (
  * Returns a function that computes the context of one node, given with its index in the inventory. Whether a silent
  * node or the console's network is at fault depends on the responses of the other nodes, which are computed once.
  */
-export const contextJudge = (
-  input: JudgeInput,
+export const nodeContextEvaluator = (
+  input: EvaluationInput,
   { byNode }: Placements,
 ): ((node: ClusterNode, nodeIndex: number) => NodeContext) => {
   const { topology, inventory, facts, options, nowMs, previous } = input;
@@ -136,7 +137,7 @@ export const contextJudge = (
   const slowLinkByNode = slowLinks(facts.processStats);
   // Until some node has answered, a silent ssh more likely means a fault of the console's own network.
   const hasReachedAnyNode =
-    topology.services.length > 0 || [...facts.links.values()].some(({ state }) => state === 'up');
+    topology.services.length > 0 || [...facts.connections.values()].some(({ state }) => state === 'up');
   function* otherNodesResponses(nodeIndex: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== nodeIndex) yield responsesAt(other);
   }
@@ -146,7 +147,7 @@ export const contextJudge = (
     const snapshot = facts.units.get(name);
     const previousState = previous?.nodes.get(name);
     const host = facts.hosts.get(name);
-    const connection = facts.links.get(name);
+    const connection = facts.connections.get(name);
     const awaitsSsh =
       connection !== undefined && connection.state !== 'none' && (connection.state !== 'up' || !snapshot);
     const isUnread = awaitsSsh || topology.unreadNodes?.includes(name) === true;
@@ -159,18 +160,18 @@ export const contextJudge = (
       ...reachability,
       hostFaults: [slowLinkByNode.get(name) ?? [], hostFaultsOf(host, services, clockMs, nowMs)].flat(),
       processes: facts.processStats.get(name)?.processes ?? [],
-      inside: readingsOn(facts, name),
+      innerReadings: innerReadingsOn(facts, name),
       lostBackends: lostBackendsOn(facts, name),
       displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((diagnostics) =>
-        heldPort(diagnostics, name, { topology, facts }) ? diagnostics.service : [],
+        portConflictOf(diagnostics, name, { topology, facts }) ? diagnostics.service : [],
       ),
       unanswered: unansweredServices(node, services, unanswered.get(name)),
-      failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits, facts.programs.get(name)),
+      failedUnitNames: findFailedUnits(snapshot, host?.now, options.ignoredUnits, facts.programs.get(name)),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:
         reachability.power === undefined
-          ? stepsOf(topology, freshPoll(snapshot, nowMs), previousState?.steps ?? [], nowMs)
+          ? problemStepsOf(topology, snapshotIfFresh(snapshot, nowMs), previousState?.steps ?? [], nowMs)
           : [],
       joining: joiningServices(topology, snapshot, nowMs),
       hasRunningStep: topology.firstBoot.steps.some(({ unit }) => isActivating(unitIn(snapshot, unit))),
@@ -194,7 +195,7 @@ const MIN_OVERDUE_INSTANCES = 2;
 
 /** The instance's checks fail, but systemd finds nothing wrong with its unit. */
 const isOverdue = ({ verdict, checks, unit, reason }: InstanceState): boolean =>
-  (verdict === 'down' || verdict === 'blocked' || ourSideFaultOf(reason) === 'silence') &&
+  (verdict === 'down' || verdict === 'blocked' || localFaultOfReason(reason) === 'silence') &&
   checks.length > 0 &&
   unit !== undefined &&
   isUp(unit) &&
@@ -204,7 +205,7 @@ const isOverdue = ({ verdict, checks, unit, reason }: InstanceState): boolean =>
  * The running instances of a node on which every check times out; undefined when the services themselves may be the
  * cause.
  */
-const overdueOf = (instances: readonly InstanceState[]): Overdue | undefined => {
+const overdueOf = (instances: readonly InstanceState[]): OverdueChecks | undefined => {
   const overdue = instances.filter(isOverdue).map(({ id }) => id);
   // A check with a longer interval may have passed before the others went silent.
   const silent = instances.filter(({ verdict }) => verdict !== 'ok');
@@ -212,15 +213,15 @@ const overdueOf = (instances: readonly InstanceState[]): Overdue | undefined => 
   return overdue.length < MIN_OVERDUE_INSTANCES ? undefined : { checks, instances: overdue };
 };
 
-type NodeVerdict = Omit<NodeState, 'name' | 'sinceMs' | 'link'>;
+type NodeVerdict = Omit<NodeState, 'name' | 'sinceMs' | 'connection'>;
 
 const unreachableNodeVerdict = (
   instances: readonly InstanceState[],
   power: NodeContext['power'],
 ): NodeVerdict => {
   const text = power
-    ? `${POWER[power]}: it refuses all connections, no systemd data yet`
-    : joined('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
+    ? `${POWER_TRANSITION_TEXTS[power]}: it refuses all connections, no systemd data yet`
+    : joinWithCommas('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
   const verdict = power === 'booting' ? 'starting' : 'down';
   return {
     verdict,
@@ -244,9 +245,17 @@ const failedUnitsText = (units: readonly string[]): string | undefined =>
  * An unreachable node is down, or starting while it boots, and nothing else is reported about it. Any other node has
  * the worst verdict of its instances and steps.
  */
-export const judgeNode = (
+export const evaluateNode = (
   instances: readonly InstanceState[],
-  { steps: allSteps, reachable, allTimedOut, power, hostFaults: allFaults, failed, isUnread }: NodeContext,
+  {
+    steps: allSteps,
+    reachable,
+    allTimedOut,
+    power,
+    hostFaults: allFaults,
+    failedUnitNames,
+    isUnread,
+  }: NodeContext,
 ): NodeVerdict => {
   if (!reachable) return unreachableNodeVerdict(instances, power);
   if (instances.length === 0 && isUnread) {
@@ -267,10 +276,10 @@ export const judgeNode = (
   const hostFault = isHostFaultReported ? undefined : hostFaults[0];
   // The failed unit of an unhealthy service or step is already reported through that service or step.
   const failedUnits = [
-    ...(worstOfInstances === 'ok' && steps.length === 0 ? failed.watched : []),
-    ...(failed.others ?? []),
+    ...(worstOfInstances === 'ok' && steps.length === 0 ? failedUnitNames.watched : []),
+    ...(failedUnitNames.unwatched ?? []),
   ];
-  const problems = joined(
+  const problems = joinWithCommas(
     overdue && `answers ssh, but none of ${overdue.checks} checks in time`,
     instancesText(remainingInstances),
     stepsText(unreportedSteps),
@@ -285,7 +294,7 @@ export const judgeNode = (
     reason: problems === '' ? idleReason : note(problems),
     steps: allSteps,
     hostFaults,
-    ...((failedUnits.length > 0 || failed.others === undefined) && { failedUnits }),
+    ...((failedUnits.length > 0 || failedUnitNames.unwatched === undefined) && { failedUnits }),
     overdue,
   };
 };

@@ -4,14 +4,14 @@
  * also decides whether the node's first snapshot, the state of its systemd units, is still to be expected. Pure.
  */
 
-import { isAnswer } from '../../facts/answer.ts';
-import type { CheckFacts, ClusterFacts, JudgeOptions, NodeState } from '../../model/cluster.ts';
+import { isWrongResponse } from '../../facts/health-response.ts';
+import type { CheckFacts, ClusterFacts, EvaluationOptions, NodeState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import type { LinkState, NodeUnits, SshFailureKind } from '../../model/observation.ts';
+import type { NodeUnits, SshFailureKind, SshState } from '../../model/observation.ts';
 import type { PowerTransition, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
-import { isSystemStopping } from '../../model/unit.ts';
+import { isSystemStopping } from '../../model/unit-state.ts';
 import { isUnreachable } from './reachability.ts';
 
 /** The longest time from the first refusal until sshd accepts logins. A host that refuses for longer is not booting. */
@@ -36,7 +36,7 @@ const BOOT_SSH_FAILURES: ReadonlySet<SshFailureKind> = new Set([
  * as up from the first new snapshot on.
  */
 const sshOutage = (
-  connection: LinkState | undefined,
+  connection: SshState | undefined,
   snapshot: NodeUnits | undefined,
 ): { kind?: SshFailureKind; sinceMs?: number } | undefined => {
   if (connection === undefined || connection.state === 'none') return undefined;
@@ -63,7 +63,7 @@ const lastResponses = (
     .every(({ failure }) => failure !== undefined && isUnreachable(failure));
   for (const { atMs, ok, failure } of history.toReversed()) {
     if (failure === 'refused' && !isSilent) refusedMs = atMs;
-    else if (ok || isAnswer(failure)) return { respondedMs: atMs, ...(refusedMs && { refusedMs }) };
+    else if (ok || isWrongResponse(failure)) return { respondedMs: atMs, ...(refusedMs && { refusedMs }) };
     else if (refusedMs !== undefined) break;
   }
   return { respondedMs: Number.NEGATIVE_INFINITY, ...(refusedMs && { refusedMs }) };
@@ -74,32 +74,29 @@ const isShuttingDown = (snapshot: NodeUnits | undefined, nowMs: number): boolean
   snapshot !== undefined && isSystemStopping(snapshot) && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
 
 /** The check's last poll brought an answer, good or bad: a service that still answers may still vote. */
-export const isAnswering = ({ last }: CheckFacts): boolean =>
-  last !== undefined && (last.ok || isAnswer(last.failure.kind));
+export const hasServiceResponse = ({ last }: CheckFacts): boolean =>
+  last !== undefined && (last.ok || isWrongResponse(last.failure.kind));
 
 /** The instance is on a host that seems to boot. */
 export const isBooting = ({ reason }: { readonly reason: Reason | undefined }): boolean =>
   reason?.kind === 'node-unreachable' && reason.power === 'booting';
 
 /** True if no snapshot has arrived since ssh was last down, and the state of ssh does not rule one out. */
-export const isSnapshotDue = (
-  connection: LinkState | undefined,
-  snapshot: NodeUnits | undefined,
-): boolean => {
+export const isSnapshotDue = (connection: SshState | undefined, snapshot: NodeUnits | undefined): boolean => {
   const outage = sshOutage(connection, snapshot);
   if (outage === undefined) return connection?.state === 'up' && snapshot === undefined;
   return outage.kind === undefined || BOOT_SSH_FAILURES.has(outage.kind);
 };
 
 /** True if this process polls continuously. A command that polls once cannot wait for a node to finish booting. */
-export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
+export const hasBootGrace = ({ firstPollMs }: EvaluationOptions): boolean => firstPollMs > 0;
 
 /**
  * When the last check began to be refused, ms; undefined if none is refused, or if one responded after ssh was gone.
  */
 const checksRefusedSinceMs = (
   checks: readonly CheckFacts[],
-  options: JudgeOptions,
+  options: EvaluationOptions,
   sshDownSinceMs = Number.NEGATIVE_INFINITY,
 ): number | undefined => {
   let refusedMs: number | undefined;
@@ -117,8 +114,8 @@ const checksRefusedSinceMs = (
 const powerEvidenceOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
-  connection: LinkState | undefined,
-  options: JudgeOptions,
+  connection: SshState | undefined,
+  options: EvaluationOptions,
   nowMs: number,
   previousPower: PowerTransition | undefined,
 ): 'stopping' | number | undefined => {
@@ -129,7 +126,7 @@ const powerEvidenceOf = (
   const outage = sshOutage(connection, snapshot) ?? (isStillBooting ? {} : undefined);
   if (outage === undefined) {
     const hasShutDown =
-      connection?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
+      connection?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(hasServiceResponse);
     return hasShutDown ? 'stopping' : undefined;
   }
   if (outage.kind !== undefined && !BOOT_SSH_FAILURES.has(outage.kind)) return undefined;
@@ -149,8 +146,8 @@ const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
 export const powerOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
-  connection: LinkState | undefined,
-  options: JudgeOptions,
+  connection: SshState | undefined,
+  options: EvaluationOptions,
   nowMs: number,
   previous: NodeState | undefined,
 ): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
@@ -160,7 +157,7 @@ export const powerOf = (
   if (evidence === undefined) {
     if (previousSinceMs === undefined) return {};
     const isBack =
-      checks.some(isAnswering) || (connection?.state === 'up' && !isSnapshotDue(connection, snapshot));
+      checks.some(hasServiceResponse) || (connection?.state === 'up' && !isSnapshotDue(connection, snapshot));
     return isBack || !checks.some(hasRefusedLately) ? {} : { refusingSinceMs: previousSinceMs };
   }
   const sinceMs = Math.min(evidence, previousSinceMs ?? evidence);
@@ -172,7 +169,7 @@ export const powerOf = (
 
 /** One of the node's checks was answered at the first poll, so the node was not booting then. */
 const wasUp = (checks: readonly CheckFacts[]): boolean =>
-  checks.some(({ history: [first] }) => first !== undefined && (first.ok || isAnswer(first.failure)));
+  checks.some(({ history: [first] }) => first !== undefined && (first.ok || isWrongResponse(first.failure)));
 
 /**
  * True until the node's first systemd snapshot, for at most `firstPollMs` after the start, while ssh to it connects or
@@ -183,11 +180,11 @@ export const awaitsFirstPoll = (
   node: NodeName,
   checks: readonly CheckFacts[],
   facts: ClusterFacts,
-  options: JudgeOptions,
+  options: EvaluationOptions,
   nowMs: number,
 ): boolean => {
   if (facts.units.has(node) || nowMs - facts.startedAtMs >= options.firstPollMs) return false;
-  const connection = facts.links.get(node);
+  const connection = facts.connections.get(node);
   if (connection === undefined || connection.state === 'none') return false;
   const failure = sshFailureOf(connection);
   return failure === undefined || (failure.kind === 'refused' && !wasUp(checks));

@@ -4,41 +4,42 @@
  * seen as a replica of the other, or they report the same replication id. Pure.
  */
 
-import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
+import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, Primaries } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { share } from '../../model/share.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import type { Service } from '../../model/topology.ts';
-import { isDownForGood, isUp } from '../../model/unit.ts';
-import type { JudgeInput } from './judge-input.ts';
-import type { JudgedInstance } from './judge-instance.ts';
+import { isDownForGood, isUp } from '../../model/unit-state.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput } from './evaluation-input.ts';
 import { hasBootGrace } from './power.ts';
-import { isAsync } from './quorum.ts';
+import { replicatesAsynchronously } from './quorum.ts';
 
 /** An automatic failover may take this long to turn the former primary into a replica, ms. */
 const FAILOVER_MS = 30_000;
 /** Without automatic failover, two primaries can only seem to overlap because they are polled in turn, ms. */
 const POLL_OVERLAP_MS = 5000;
 
-const nodesOf = (members: readonly JudgedInstance[]): readonly NodeName[] => members.map(({ node }) => node);
+const nodesOf = (members: readonly EvaluatedInstance[]): readonly NodeName[] =>
+  members.map(({ node }) => node);
 
 /** The ids of the replication histories that the member continues. An id of zeros stands for none. */
-const replicationIdsOf = ({ checks }: JudgedInstance, facts: ClusterFacts): readonly string[] =>
+const replicationIdsOf = ({ checks }: EvaluatedInstance, facts: ClusterFacts): readonly string[] =>
   checks
     .flatMap(({ id }) => facts.checks.get(id) ?? [])
-    .flatMap(({ target, lastAnswer }) =>
+    .flatMap(({ target, lastResponse }) =>
       fieldsOf(target.spec)
         .filter(({ role }) => role === 'replication-id')
-        .map(({ name }) => String(valuesOf(lastAnswer?.answer)?.[name] ?? '')),
+        .map(({ name }) => String(responseValues(lastResponse?.response)?.[name] ?? '')),
     )
     .filter((id) => /[^0]/u.test(id));
 
 /** The primaries that belong to the same group; empty if each has a group of its own. */
 const rivalsAmong = (
-  primaries: readonly JudgedInstance[],
+  primaries: readonly EvaluatedInstance[],
   group: readonly NodeName[],
   facts: ClusterFacts,
-): readonly JudgedInstance[] => {
+): readonly EvaluatedInstance[] => {
   const byId = Map.groupBy(
     primaries.flatMap((member) =>
       [...new Set(replicationIdsOf(member, facts))].map((id) => ({ id, member })),
@@ -53,7 +54,7 @@ const rivalsAmong = (
 };
 
 /** The only primary and its connected replicas; empty if the replicas may follow another member. */
-const replicatingMembers = (members: readonly JudgedInstance[]): readonly JudgedInstance[] => {
+const replicatingMembers = (members: readonly EvaluatedInstance[]): readonly EvaluatedInstance[] => {
   const areRolesKnown = members.every(
     ({ raft, unit }) => raft !== undefined || (unit && isDownForGood(unit)),
   );
@@ -72,7 +73,7 @@ const withMembers = (group: readonly NodeName[], newMembers: readonly NodeName[]
 };
 
 const primaryRunsOf = (
-  members: readonly JudgedInstance[],
+  members: readonly EvaluatedInstance[],
   previousPrimaries: Primaries | undefined,
 ): Primaries['primaryRuns'] =>
   members.flatMap(({ node, raft, unit }) => {
@@ -83,17 +84,17 @@ const primaryRunsOf = (
   });
 
 /** Evaluates the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
-export const judgePrimaries = (
-  { topology, facts, options, nowMs, previous }: JudgeInput,
+export const evaluatePrimaries = (
+  { topology, facts, options, nowMs, previous }: EvaluationInput,
   service: Service,
-  members: readonly JudgedInstance[],
+  members: readonly EvaluatedInstance[],
 ): Primaries | undefined => {
-  if (service.quorum !== undefined || !isAsync(service)) return undefined;
+  if (service.quorum !== undefined || !replicatesAsynchronously(service)) return undefined;
   const previousPrimaries = previous?.services.get(service.name)?.primaries;
   const group =
     (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
   const primaries = members.filter(({ raft }) => raft === 'leader');
-  const nodes = share(previousPrimaries?.nodes, nodesOf(primaries));
+  const nodes = reuseIfEqual(previousPrimaries?.nodes, nodesOf(primaries));
   // The clock may have been set back.
   const sinceMs = previousPrimaries?.nodes === nodes ? Math.min(previousPrimaries.sinceMs, nowMs) : nowMs;
   // A command that polls only once cannot wait, and reports what it sees.
@@ -110,7 +111,7 @@ export const judgePrimaries = (
     sinceMs,
     group: withMembers(group, nodesOf(isSplit ? rivals : replicating)),
     rivals: nodesOf(rivals),
-    primaryRuns: share(previousPrimaries?.primaryRuns, primaryRunsOf(members, previousPrimaries)),
+    primaryRuns: reuseIfEqual(previousPrimaries?.primaryRuns, primaryRunsOf(members, previousPrimaries)),
     isSplit,
   };
 };

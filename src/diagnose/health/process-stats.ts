@@ -5,13 +5,18 @@
  */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
-import type { SlowLinkFault } from '../../model/host.ts';
+import type { SlowNetworkFault } from '../../model/host.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { portsOf } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { hasLostMainProcess, hasProcesses, isUp } from '../../model/unit.ts';
-import { type InstanceInput, type InstanceVerdict, type NodeContext, plainVerdict } from './judge-input.ts';
+import { hasLostMainProcess, hasProcesses, isUp } from '../../model/unit-state.ts';
+import {
+  type InstanceInput,
+  type InstanceVerdict,
+  type NodeContext,
+  plainVerdict,
+} from './evaluation-input.ts';
 
 type UnansweredConnection = { readonly from: NodeName; readonly port: number };
 
@@ -47,7 +52,7 @@ export const unansweredServices = (
 /** The nodes with a slow network link. Empty if half or more are slow, which points to this host's own network. */
 export const slowLinks = (
   processStats: ClusterFacts['processStats'],
-): ReadonlyMap<NodeName, SlowLinkFault> => {
+): ReadonlyMap<NodeName, SlowNetworkFault> => {
   const slowNodes = [...processStats].flatMap(([node, { roundTripMs: ms }]) =>
     ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
   );
@@ -55,7 +60,7 @@ export const slowLinks = (
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
-export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
+export const evaluateProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
   if (hasLostMainProcess(unit)) return plainVerdict('down', { kind: 'process', fault: 'gone' });
   const processFault = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
   if (processFault === undefined || !isUp(unit)) return undefined;
@@ -70,7 +75,7 @@ export const withProcessStats = (
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
   if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return baseVerdict;
-  const processVerdict = judgeProcess(nodeContext, unit);
+  const processVerdict = evaluateProcess(nodeContext, unit);
   const { verdict } = baseVerdict;
   // A process without free file descriptors still serves its existing connections, and may still lead its group.
   const isResponding = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');

@@ -5,18 +5,18 @@
  * needs a leader. The inventory is the list of watched nodes, which may lack some members. Pure.
  */
 
-import { namedFault, suffersForPeer } from '../../facts/answer.ts';
+import { isCausedByPeer, statusFaultOf } from '../../facts/health-response.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
 import { PEER_PORT, type Service } from '../../model/topology.ts';
 import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
-import type { JudgedInstance } from './judge-instance.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
 
 /** The fields of an instance that the vote count uses. */
 export type Member = Pick<
-  JudgedInstance,
+  EvaluatedInstance,
   | 'node'
   | 'verdict'
   | 'reason'
@@ -30,7 +30,7 @@ export type Member = Pick<
   | 'unit'
   | 'mayBeSteppingDown'
 > &
-  Partial<Pick<JudgedInstance, 'checks' | 'degradedBy'>>;
+  Partial<Pick<EvaluatedInstance, 'checks' | 'degradedBy'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
@@ -149,10 +149,10 @@ export const newestLeader = (members: readonly Member[]): Member | undefined =>
     .toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
 
 /** One of the service's checks reads a field with this role. */
-export const hasFieldOf = ({ checks }: Service, wantedRole: BodyField['role']): boolean =>
+export const hasFieldWithRole = ({ checks }: Service, wantedRole: BodyField['role']): boolean =>
   checks.some((check) => fieldsOf(check).some(({ role }) => role === wantedRole));
 
-const reportsRoles = (service: Service): boolean => hasFieldOf(service, 'raft');
+const reportsRoles = (service: Service): boolean => hasFieldWithRole(service, 'raft');
 
 /**
  * Returns the peer port of a service that is only guessed to be a group; undefined for other services, and for a group
@@ -169,7 +169,7 @@ const isSingleWriter = (service: Service): boolean =>
   service.quorum?.votes !== undefined && reportsRoles(service);
 
 /** True if a failover may lose acknowledged writes. A majority quorum never elects a leader that lacks them. */
-export const isAsync = (service: Service): boolean => {
+export const replicatesAsynchronously = (service: Service): boolean => {
   const { replication, quorum } = service;
   const needsMajority = quorum !== undefined && quorum.votes === undefined;
   return replication === undefined ? reportsRoles(service) && !needsMajority : replication === 'async';
@@ -193,12 +193,12 @@ const leaderlessSince = ({ service, voters, outside, previous }: Group): number 
 const leaderlessStatus = (
   { service, members, voters, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
-): QuorumState['standing'] => {
-  if (previous?.standing === 'lost') return 'lost';
-  const needsOperator = members.some(({ reason }) => namedFault(reason)?.remedy !== undefined);
+): QuorumState['status'] => {
+  if (previous?.status === 'lost') return 'lost';
+  const needsOperator = members.some(({ reason }) => statusFaultOf(reason)?.remedy !== undefined);
   const isHandingOver = !needsLostQuorum && !needsOperator && latestPollMs(voters) - sinceMs < HANDOVER_MS;
   // Until discovery has found the check that reports roles, the group counts as held without having a leader.
-  const hadLeader = previous?.standing === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
+  const hadLeader = previous?.status === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
   if (isHandingOver && hadLeader) return 'held';
   // The leader may be on a node that cannot be observed.
   if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
@@ -212,7 +212,7 @@ const leaderlessStatus = (
  */
 const isLeaderless = (
   { service, members, voters, needed, outside }: Group,
-  status: QuorumState['standing'],
+  status: QuorumState['status'],
 ): boolean => {
   if (status !== 'held') return status === 'lost';
   // The leader may be outside the inventory; a follower then proves that there is one.
@@ -262,10 +262,10 @@ const startingMembers = ({ service, members, previous, watchedMs }: Group): read
   members.filter(
     (member) =>
       isComingUp(member, service, watchedMs) &&
-      !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
+      !(previous?.status === 'lost' && (member.unit?.restarts ?? 0) > 0),
   );
 
-const statusByVotes = (group: Group): QuorumState['standing'] => {
+const statusByVotes = (group: Group): QuorumState['status'] => {
   const { members, voters, needed, outside, previous } = group;
   const confirmedVotes = members.filter(leadsOrFollows).length;
   if (confirmedVotes >= needed) return 'held';
@@ -279,7 +279,7 @@ const statusByVotes = (group: Group): QuorumState['standing'] => {
     return 'held';
   // An election between two polls is not a loss. The quorum is lost only if too few members lead or follow after all of
   // them were polled again.
-  if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
+  if (voters.length >= needed && previous?.status === 'held' && !isSettled(voters)) return 'held';
   const possibleVotes = members.filter(mayVote).length + outside;
   if (confirmedVotes + possibleVotes >= needed) return 'unknown';
   const starting = startingMembers(group).length;
@@ -295,23 +295,21 @@ const statusByVotes = (group: Group): QuorumState['standing'] => {
  */
 const withPowerOnGrace = (
   group: Group,
-  status: QuorumState['standing'],
-): Pick<QuorumState, 'standing' | 'begunAfterMs'> => {
+  status: QuorumState['status'],
+): Pick<QuorumState, 'status' | 'begunAfterMs'> => {
   const { members, previous, watchedMs } = group;
   const starting = startingMembers(group);
   const responding = members.filter((member) => !member.unreachable || isBooting(member));
-  if (status === 'held' || previous?.everHeld === true || responding.length === 0)
-    return { standing: status };
+  if (status === 'held' || previous?.everHeld === true || responding.length === 0) return { status };
   const isPoweringOn =
     status === 'lost' &&
     responding.every((member) => mayVote(member) || (starting.includes(member) && member.verdict !== 'late'));
   const previousMs = previous?.begunAfterMs;
-  if (!isPoweringOn)
-    return { standing: status, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
+  if (!isPoweringOn) return { status, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
   // The clock may have been set back.
   const begunAfterMs = Math.min(previousMs ?? watchedMs, watchedMs);
-  if (watchedMs - begunAfterMs >= BOOT_MS) return { standing: status, begunAfterMs };
-  return { standing: starting.length > 0 ? 'forming' : 'unknown', begunAfterMs };
+  if (watchedMs - begunAfterMs >= BOOT_MS) return { status, begunAfterMs };
+  return { status: starting.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
 /** These reasons make a member degraded although its checks pass. */
@@ -331,7 +329,7 @@ export const isWorking = ({
   const passesChecks = checks?.every((check) => check.verdict === 'ok') === true;
   if (verdict === 'degraded' && FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) && passesChecks) return true;
   const hasSingleFault = reason?.kind !== 'checks' || reason.checks === 1;
-  return hasSingleFault && (namedFault(reason)?.refuses === true || suffersForPeer({ reason }));
+  return hasSingleFault && (statusFaultOf(reason)?.refuses === true || isCausedByPeer({ reason }));
 };
 
 /**
@@ -350,7 +348,7 @@ export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' |
  * process has been polling. Only a quorum that was never seen held can be `forming`, except that a single-writer group
  * also forms for a moment if it is first seen without a leader.
  */
-export const judgeQuorum = (
+export const evaluateQuorum = (
   service: Service,
   readings: readonly Member[],
   previous: QuorumState | undefined,
@@ -367,10 +365,10 @@ export const judgeQuorum = (
   const unledSinceMs = leaderlessSince(group);
   const countedStatus =
     unledSinceMs === undefined ? statusByVotes(group) : leaderlessStatus(group, unledSinceMs);
-  const { standing: statusWithGrace, begunAfterMs } =
+  const { status: statusWithGrace, begunAfterMs } =
     hasGrace && unledSinceMs === undefined
       ? withPowerOnGrace(group, countedStatus)
-      : { standing: countedStatus };
+      : { status: countedStatus };
   const isLeaderOutside = isLedFromElsewhere(group);
   const status = statusWithGrace === 'lost' && isLeaderOutside ? 'unknown' : statusWithGrace;
   const leaderless = isLeaderless(group, status);
@@ -382,7 +380,7 @@ export const judgeQuorum = (
     expected,
     needed,
     votes: votesAmong(members, needed).length,
-    standing: status,
+    status,
     ...(status === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
     ...(leader === undefined ? {} : { leader: leader.node }),
     ...(unledSinceMs === undefined ? {} : { unledSinceMs }),

@@ -3,9 +3,10 @@
  * which arrives over ssh. A check is silent after `fall` polls in a row without any response; a refusal is a response.
  * This file also decides whether a node's silence could still be a failure of the console's own network. Pure.
  */
-import type { CheckFacts, CheckSchedule, JudgeOptions, Sample } from '../../model/cluster.ts';
+import type { CheckFacts, CheckSchedule, EvaluationOptions } from '../../model/cluster.ts';
+import type { CheckSample } from '../../model/cluster-schema.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import type { LinkState, NodeUnits, ProbeFailureKind } from '../../model/observation.ts';
+import type { NodeUnits, ProbeFailureKind, SshState } from '../../model/observation.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 
 /** A systemd snapshot older than this no longer proves that the node answers. */
@@ -19,7 +20,7 @@ export const isUnreachable = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'unreachable' || isUnsent(kind);
 
 /** True if ssh gets no response from the node. For a node without checks, this is the only sign of an outage. */
-export const isSshSilent = (connection: LinkState | undefined): boolean => {
+export const isSshSilent = (connection: SshState | undefined): boolean => {
   const failure = sshFailureOf(connection);
   if (failure === undefined || failure.atJump || failure.isHostUp) return false;
   return failure.kind === 'timeout' || failure.kind === 'unreachable';
@@ -41,11 +42,11 @@ const isUnreachableFor = (
  * Whether a node answers its checks. `unreachableSinceMs`: when the last of them went silent. `allTimedOut`: each of
  * them timed out.
  */
-export type Answering =
-  | { readonly answers: true }
-  | { readonly answers: false; readonly unreachableSinceMs: number; readonly allTimedOut: boolean };
+export type Responsiveness =
+  | { readonly responds: true }
+  | { readonly responds: false; readonly unreachableSinceMs: number; readonly allTimedOut: boolean };
 
-const isResponse = ({ failure }: Sample): boolean => failure === undefined || !isUnreachable(failure);
+const isResponse = ({ failure }: CheckSample): boolean => failure === undefined || !isUnreachable(failure);
 
 /** When this check last got any response, ms; -Infinity if its history has none. */
 const respondedAtMs = ({ history }: CheckFacts): number =>
@@ -63,7 +64,7 @@ const silentSinceMs = ({ history, firstFailure }: CheckFacts): number => {
  * counts as answering. So does one whose name does not resolve or whose ssh connection fails, because no request
  * reached it.
  */
-export const answering = (checks: Iterable<CheckFacts>, defaults: CheckSchedule): Answering => {
+export const responsivenessOf = (checks: Iterable<CheckFacts>, defaults: CheckSchedule): Responsiveness => {
   let unreachableSinceMs: number | undefined;
   let respondedMs = Number.NEGATIVE_INFINITY;
   let allTimedOut = true;
@@ -71,7 +72,7 @@ export const answering = (checks: Iterable<CheckFacts>, defaults: CheckSchedule)
   for (const facts of checks) {
     const { fall, intervalMs } = scheduleOf(facts.target.spec, defaults);
     if (!isUnreachableFor(facts, fall)) {
-      if (facts.last === undefined || intervalMs <= defaults.intervalMs) return { answers: true };
+      if (facts.last === undefined || intervalMs <= defaults.intervalMs) return { responds: true };
       respondedMs = Math.max(respondedMs, respondedAtMs(facts));
       continue;
     }
@@ -80,8 +81,8 @@ export const answering = (checks: Iterable<CheckFacts>, defaults: CheckSchedule)
     unreachableSinceMs = Math.max(unreachableSinceMs ?? 0, silentSinceMs(facts));
   }
   return unreachableSinceMs === undefined || !wasSent || respondedMs > unreachableSinceMs
-    ? { answers: true }
-    : { answers: false, unreachableSinceMs, allTimedOut };
+    ? { responds: true }
+    : { responds: false, unreachableSinceMs, allTimedOut };
 };
 
 /**
@@ -89,12 +90,12 @@ export const answering = (checks: Iterable<CheckFacts>, defaults: CheckSchedule)
  * checks, but the node runs.
  */
 export const isReachable = (
-  node: Answering,
+  node: Responsiveness,
   snapshot: NodeUnits | undefined,
-  { lag }: Pick<JudgeOptions, 'lag'>,
+  { lag }: Pick<EvaluationOptions, 'lag'>,
   nowMs: number,
 ): boolean => {
-  if (node.answers) return true;
+  if (node.responds) return true;
   const isSnapshotFresh =
     snapshot !== undefined && nowMs - snapshot.atMs <= SSH_PROOF_MS + (lag?.slackMs ?? 0);
   return isSnapshotFresh && snapshot.atMs > node.unreachableSinceMs;
@@ -136,7 +137,8 @@ export const responsesOf = (
   snapshot: NodeUnits | undefined,
   defaults: CheckSchedule,
 ): Responses => {
-  let [isSilent, unreachableMs] = [true, Number.NEGATIVE_INFINITY];
+  let isSilent = true;
+  let unreachableMs = Number.NEGATIVE_INFINITY;
   let respondedMs = snapshot?.atMs ?? Number.NEGATIVE_INFINITY;
   let polledMs = Number.POSITIVE_INFINITY;
   let returnedMs = Number.POSITIVE_INFINITY;

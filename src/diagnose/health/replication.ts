@@ -4,13 +4,13 @@
  * the leader reported earlier, and its lag is the time that it takes to get there. Pure.
  */
 
-import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
+import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, ClusterHealth, ReplicaState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { note } from '../../model/reason.ts';
 import type { Service } from '../../model/topology.ts';
-import type { JudgedInstance } from './judge-instance.ts';
-import { hasFieldOf } from './quorum.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import { hasFieldWithRole } from './quorum.ts';
 
 /** With this lag or more, a replica no longer counts as `current`, ms. */
 const CURRENT_MS = 3000;
@@ -22,11 +22,11 @@ const BEHIND_MS = 20_000;
 /** A member's newest answer. `replicas` is the number of replicas connected to it; undefined if it is not reported. */
 type Progress = { readonly position: number; readonly atMs: number; readonly replicas: number | undefined };
 
-const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress | undefined =>
+const progressOf = ({ checks }: EvaluatedInstance, facts: ClusterFacts): Progress | undefined =>
   checks.flatMap(({ id }): Progress | readonly [] => {
     const { target, last } = facts.checks.get(id) ?? {};
     if (target === undefined || last?.ok !== true) return [];
-    const values = valuesOf(last.answer) ?? {};
+    const values = responseValues(last.response) ?? {};
     const valuesWithRole = (role: string): readonly number[] =>
       fieldsOf(target.spec).flatMap((field) =>
         field.role === role ? Number(values[field.name] ?? Number.NaN) : [],
@@ -38,11 +38,11 @@ const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress |
 
 /** Whether only another poll can show if this replica keeps up with its leader. */
 export const isLagUndecided = (replica: ReplicaState | undefined): boolean =>
-  replica?.standing === 'new' && replica.owes !== undefined;
+  replica?.status === 'new' && replica.owes !== undefined;
 
 /** The status of a replica without evidence: `new` until it was evaluated once, and `unproved` afterwards. */
-const statusWithoutEvidence = (previousState: ReplicaState | undefined): ReplicaState['standing'] =>
-  previousState === undefined || previousState.standing === 'new' ? 'new' : 'unproved';
+const statusWithoutEvidence = (previousState: ReplicaState | undefined): ReplicaState['status'] =>
+  previousState === undefined || previousState.status === 'new' ? 'new' : 'unproved';
 
 /**
  * Evaluates one replica. `owes` is the leader's position that the replica had yet to reach at the previous
@@ -59,34 +59,32 @@ const evaluateReplica = (
   // While nothing is written, a disconnected replica has the leader's position, too.
   const hasReached = ({ position }: Pick<Progress, 'position'>): boolean =>
     leader.replicas !== 0 && replica.position >= position;
-  if (hasReached(leader)) return { standing: statusIfOnTime };
-  const { standing = 'new', owes } = previousState ?? {};
+  if (hasReached(leader)) return { status: statusIfOnTime };
+  const { status = 'new', owes } = previousState ?? {};
   const nextGoal = { position: leader.position, atMs: leader.atMs, from: replica.position };
-  if (owes === undefined)
-    return { standing: standing === 'current' ? statusIfOnTime : standing, owes: nextGoal };
+  if (owes === undefined) return { status: status === 'current' ? statusIfOnTime : status, owes: nextGoal };
   const lagMs = replica.atMs - owes.atMs;
   if (hasReached(owes)) {
     // A replica with a constant lag reaches every position eventually, which must not make it current.
-    const isLate =
-      standing === 'behind' ? lagMs >= BEHIND_MS : standing !== 'current' && lagMs >= 2 * CURRENT_MS;
-    return { standing: isLate ? standing : statusIfOnTime, owes: nextGoal };
+    const isLate = status === 'behind' ? lagMs >= BEHIND_MS : status !== 'current' && lagMs >= 2 * CURRENT_MS;
+    return { status: isLate ? status : statusIfOnTime, owes: nextGoal };
   }
   // A command that polls briefly cannot wait for BEHIND_MS. It relies on two signs instead: the replica's position does
   // not move, and the leader lacks a connection. A replica with all data may have connected since the leader's poll.
   const seemsDisconnected = !areAllConnected && (replica.position < owes.position || leader.atMs > owes.atMs);
   const hasNotMoved = !replica.isRepeated && lagMs > 0 && replica.position === owes.from;
-  const isStalled = standing === 'new' && seemsDisconnected && hasNotMoved;
-  if (standing === 'behind' || lagMs >= BEHIND_MS || isStalled) return { standing: 'behind', owes };
+  const isStalled = status === 'new' && seemsDisconnected && hasNotMoved;
+  if (status === 'behind' || lagMs >= BEHIND_MS || isStalled) return { status: 'behind', owes };
   return {
-    standing:
-      standing === 'current' && lagMs < CURRENT_MS ? statusIfOnTime : statusWithoutEvidence(previousState),
+    status:
+      status === 'current' && lagMs < CURRENT_MS ? statusIfOnTime : statusWithoutEvidence(previousState),
     owes,
   };
 };
 
 /** What each replica of a service is compared with. */
 type ReplicationGroup = {
-  readonly leader: JudgedInstance | undefined;
+  readonly leader: EvaluatedInstance | undefined;
   /** Undefined unless exactly one member leads, and reports its position. */
   readonly leaderProgress: Progress | undefined;
   readonly areAllConnected: boolean;
@@ -95,7 +93,7 @@ type ReplicationGroup = {
 };
 
 const replicaStateOf = (
-  member: JudgedInstance,
+  member: EvaluatedInstance,
   { leader, leaderProgress, areAllConnected, divergedNode }: ReplicationGroup,
   facts: ClusterFacts,
   previous: ClusterHealth | undefined,
@@ -106,10 +104,10 @@ const replicaStateOf = (
   const isRepeated = previous !== undefined && progressOf(member, previous.facts)?.atMs === progress?.atMs;
   const lag = isComparable
     ? evaluateReplica({ ...progress, isRepeated }, leaderProgress, areAllConnected, previousState)
-    : { standing: statusWithoutEvidence(previousState) };
-  const missesWrites = lag.standing === 'behind' || member.verdict === 'down' || member.unreachable;
+    : { status: statusWithoutEvidence(previousState) };
+  const missesWrites = lag.status === 'behind' || member.verdict === 'down' || member.unreachable;
   const hasCaughtUp =
-    lag.standing === 'current' || (isComparable && progress.position >= leaderProgress.position);
+    lag.status === 'current' || (isComparable && progress.position >= leaderProgress.position);
   const stillMissed = hasCaughtUp ? undefined : previousState?.missed;
   const missed = leaderProgress && missesWrites ? leader?.node : stillMissed;
   const followsLeader = progress !== undefined && leader !== undefined;
@@ -118,15 +116,15 @@ const replicaStateOf = (
 };
 
 const withReplicaState = (
-  member: JudgedInstance,
+  member: EvaluatedInstance,
   replica: ReplicaState,
-  leader: JudgedInstance | undefined,
-): JudgedInstance => {
-  if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
+  leader: EvaluatedInstance | undefined,
+): EvaluatedInstance => {
+  if (replica.status !== 'behind' || leader === undefined) return { ...member, replica };
   const { raft: _, ...withoutRole } = member;
   if (member.verdict !== 'ok') return { ...withoutRole, replica };
   const reason = note(`replica lacks writes of ${leader.node}`, { label: 'behind' });
-  return { ...withoutRole, replica, verdict: 'degraded', word: 'behind', reason };
+  return { ...withoutRole, replica, verdict: 'degraded', label: 'behind', reason };
 };
 
 /**
@@ -136,19 +134,19 @@ const withReplicaState = (
  */
 export const withReplicaStates = (
   service: Service,
-  members: readonly JudgedInstance[],
+  members: readonly EvaluatedInstance[],
   facts: ClusterFacts,
   previous: ClusterHealth | undefined,
-): readonly JudgedInstance[] => {
-  if (!hasFieldOf(service, 'position')) return members;
+): readonly EvaluatedInstance[] => {
+  if (!hasFieldWithRole(service, 'position')) return members;
   const [leader, secondLeader] = members.filter(({ raft }) => raft === 'leader');
   const leaderProgress = leader && secondLeader === undefined ? progressOf(leader, facts) : undefined;
   const followers = members.filter(({ raft }) => raft === 'follower');
   const areAllConnected = (leaderProgress?.replicas ?? Infinity) >= followers.length;
   const divergedNode = leader && previous?.instances.get(leader.id)?.replica?.missed;
   const group = { leader, leaderProgress, areAllConnected, divergedNode };
-  return members.map((member): JudgedInstance => {
-    if (member === leader) return { ...member, replica: { standing: 'unproved' } };
+  return members.map((member): EvaluatedInstance => {
+    if (member === leader) return { ...member, replica: { status: 'unproved' } };
     return withReplicaState(member, replicaStateOf(member, group, facts, previous), leader);
   });
 };

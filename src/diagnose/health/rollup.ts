@@ -12,13 +12,13 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { note, type Reason } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { type Instance, isNoneServing, isPrimaryLost, isRefusing } from './check-verdict.ts';
-import type { JudgedInstance } from './judge-instance.ts';
+import { isNoneServing, isPrimaryLost, isRefusing, type ServingFacts } from './check-verdict.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
 import { isBooting } from './power.ts';
 import { twoLeadersReason } from './split.ts';
 
@@ -55,7 +55,7 @@ export const countVerdicts = (
 export type ServiceVerdict = Pick<ServiceState, 'verdict' | 'reason' | 'blockedBy' | 'partlyBlockedBy'>;
 
 type Member = Pick<
-  JudgedInstance,
+  EvaluatedInstance,
   'node' | 'verdict' | 'reason' | 'checks' | 'raft' | 'fixedRole' | 'unreachable' | 'stale' | 'blockedBy'
 >;
 
@@ -77,7 +77,7 @@ const countReason = (count: number, total: number, state: string): Reason =>
 /** Leaves out the details that the rows of the instances show, so that "1 check fails" or "not joined" remains. */
 const withoutDetail = (reason: Reason): Reason => {
   if (reason.kind === 'checks') return { kind: reason.kind, checks: reason.checks, total: reason.total };
-  return reason.kind === 'unmet-step' ? { kind: reason.kind, lacks: reason.lacks } : reason;
+  return reason.kind === 'unmet-step' ? { kind: reason.kind, missingStep: reason.missingStep } : reason;
 };
 
 /** The dependency that blocks the blocked members. Its node is named only if it is the same for all of them. */
@@ -247,7 +247,7 @@ const withQuorum = (
   combined: ServiceVerdict,
 ): ServiceVerdict => {
   const tally = tallyText(quorum);
-  switch (quorum.standing) {
+  switch (quorum.status) {
     case 'lost':
       return lostQuorumVerdict(members, quorum);
     case 'forming':
@@ -270,7 +270,7 @@ const withQuorum = (
 /**
  * Evaluates a service from its members. With `hasGrace`, a member on a booting node counts as starting, not as lost.
  */
-export const judgeService = (
+export const evaluateService = (
   members: readonly Member[],
   quorum: QuorumState | undefined,
   hasGrace = false,
@@ -278,24 +278,24 @@ export const judgeService = (
 ): ServiceVerdict => {
   const twoLeaders = twoLeadersReason({ quorum, primaries });
   // Two leaders are a fault, whatever the other members answer. After a lost quorum neither of them can do any work.
-  if (twoLeaders !== undefined && quorum?.standing !== 'lost') return { verdict: 'down', reason: twoLeaders };
+  if (twoLeaders !== undefined && quorum?.status !== 'lost') return { verdict: 'down', reason: twoLeaders };
   const combined = combineInstances(members, hasGrace);
   return quorum === undefined ? combined : withQuorum(members, quorum, combined);
 };
 
 /** No instance does the service's work any more, or the quorum is lost. */
-export const isFunctionLost = (members: readonly Instance[], quorum: QuorumState | undefined): boolean =>
-  quorum?.standing === 'lost' || (members.length > 0 && isNoneServing(members));
+export const isFunctionLost = (members: readonly ServingFacts[], quorum: QuorumState | undefined): boolean =>
+  quorum?.status === 'lost' || (members.length > 0 && isNoneServing(members));
 
 /** `isFunctionLost` for a service of an evaluated cluster. */
 export const servesNobody = (cluster: ClusterHealth, { name, quorum }: ServiceState): boolean =>
   isFunctionLost(
-    membersOf(cluster, name).map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) })),
+    membersOf(cluster, name).map((one) => ({ ...one, unreachable: isNodeUnreachable(cluster, one.node) })),
     quorum,
   );
 
 /** Of the quorums that hold but lack votes, the one with the fewest votes to spare. */
 export const tightestQuorum = ({ services }: ClusterHealth): QuorumState | undefined =>
   [...services.values()]
-    .flatMap(({ quorum }) => (quorum?.standing === 'held' && quorum.votes < quorum.expected ? [quorum] : []))
+    .flatMap(({ quorum }) => (quorum?.status === 'held' && quorum.votes < quorum.expected ? [quorum] : []))
     .toSorted((a, b) => a.votes - a.needed - (b.votes - b.needed))[0];

@@ -7,7 +7,7 @@
 import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Reason } from '../../model/reason.ts';
-import { distinctSizes, leadersLabel, SIZES_SHOWN, type Sizes } from '../reasons/group-text.ts';
+import { distinctSizes, leadersLabel, MAX_LISTED_SIZES, type Sizes } from '../reasons/group-text.ts';
 import { reasonCell } from '../reasons/text.ts';
 
 /**
@@ -47,7 +47,7 @@ export const splitIn = (service: Group & Pick<ServiceState, 'verdict'>): Split |
   if (concurrentLeaders.length > 0)
     return { kind: 'two-leaders', nodes: concurrentLeaders, sizes: new Map() };
   // While members start, each counts only those that it has met so far.
-  if (quorum?.standing !== 'held' || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
+  if (quorum?.status !== 'held' || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
   const dispute = quorum.faults.find((fault) => fault.kind === 'size-disagreement');
   if (dispute === undefined) return undefined;
   const { sizes } = dispute;
@@ -56,19 +56,19 @@ export const splitIn = (service: Group & Pick<ServiceState, 'verdict'>): Split |
 };
 
 /** Describes a split that remains after an action: "two leaders still: node01, node03". Empty if there is none. */
-export const stillSplit = (service: ServiceState | undefined): string => {
+export const remainingSplitText = (service: ServiceState | undefined): string => {
   const split = service && splitIn(service);
   if (split === undefined) return '';
   return split.kind === 'two-leaders'
     ? `${leadersLabel(split.nodes, service?.primaries?.isSplit)} still: ${split.nodes.join(', ')}`
-    : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
+    : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, MAX_LISTED_SIZES).join(', ')}`;
 };
 
-type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 'split'>;
+type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'label' | 'reason' | 'split'>;
 
 /**
  * Marks the healthy members whose answers contradict their group as degraded. Dependents and the vote count still use
- * `ownVerdict`. Returns the same array when there is no split.
+ * `verdictIgnoringSplit`. Returns the same array when there is no split.
  */
 export const withSplit = <T extends MemberState>(
   members: readonly T[],
@@ -80,10 +80,12 @@ export const withSplit = <T extends MemberState>(
   return members.map((member): T => {
     if (member.verdict !== 'ok' || !nodes.includes(member.node)) return member;
     const reason: Reason = twoLeadersReason(service) ?? { kind: 'odd-size', nodes: [member.node], sizes };
-    return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
+    return { ...member, verdict: 'degraded', label: reasonCell(reason), reason, split: kind };
   });
 };
 
 /** The instance's own verdict, without regard to what the other members of its group answer. */
-export const ownVerdict = ({ verdict, split }: Pick<InstanceState, 'verdict' | 'split'>): Verdict =>
-  split === undefined ? verdict : 'ok';
+export const verdictIgnoringSplit = ({
+  verdict,
+  split,
+}: Pick<InstanceState, 'verdict' | 'split'>): Verdict => (split === undefined ? verdict : 'ok');

@@ -4,19 +4,19 @@
  * instance has been healthy once in the present run of its systemd unit. Pure.
  */
 
-import { isAnswer, isSilence } from '../../facts/answer.ts';
+import { isNoResponse, isWrongResponse } from '../../facts/health-response.ts';
 import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { note } from '../../model/reason.ts';
 import { isActiveAtOnce } from '../../model/topology.ts';
-import { elapsedOnNode, isLooping, isSystemBooting, isUp } from '../../model/unit.ts';
-import type { JudgedCheck } from './check-verdict.ts';
-import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
-import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
+import { elapsedOnNode, isInRestartLoop, isSystemBooting, isUp } from '../../model/unit-state.ts';
+import type { EvaluatedCheck } from './check-verdict.ts';
+import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './evaluation-input.ts';
+import { evaluateUnit, isLateStart, startingReason } from './unit-verdict.ts';
 
-type FailingCheck = JudgedCheck & { readonly last: ProbeResult };
+type FailingCheck = EvaluatedCheck & { readonly last: ProbeResult };
 
-const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): readonly FailingCheck[] =>
+const failingChecks = (input: InstanceInput, results: readonly EvaluatedCheck[]): readonly FailingCheck[] =>
   results.flatMap((check) => {
     const { status } = check;
     if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
@@ -26,13 +26,16 @@ const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): r
 
 /** Wrong answers, silence and broken connections can end with the start; a bad certificate does not. */
 const mayEndWithStart = ({ last }: FailingCheck): boolean =>
-  last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
+  last.ok ||
+  isWrongResponse(last.failure.kind) ||
+  isNoResponse(last.failure.kind) ||
+  last.failure.kind === 'protocol';
 
-const respondingChecks = (failing: readonly FailingCheck[]): readonly JudgedCheck[] =>
+const respondingChecks = (failing: readonly FailingCheck[]): readonly EvaluatedCheck[] =>
   failing.filter((check) => check.status === 'answering');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
-const startingWithResponse = (responding: readonly JudgedCheck[], total: number): InstanceVerdict => ({
+const startingWithResponse = (responding: readonly EvaluatedCheck[], total: number): InstanceVerdict => ({
   reason: joinChecks(responding, total),
   verdict: 'starting',
   mayBeSymptom: responding.every((check) => check.mayBeSymptom),
@@ -56,8 +59,8 @@ const phaseAtPoll = (
   return isLateStart(service, unit, onNodeMs - beganMs) ? 'after' : 'grace';
 };
 
-const wasHealthyInThisRun = ({ before }: InstanceInput, unit: UnitFacts): boolean =>
-  unit.activeEnterMs !== undefined && before?.provenMs === unit.activeEnterMs;
+const wasHealthyInThisRun = ({ previous }: InstanceInput, unit: UnitFacts): boolean =>
+  unit.activeEnterMs !== undefined && previous?.provenMs === unit.activeEnterMs;
 
 /** systemd's default for `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;
@@ -69,13 +72,14 @@ const evaluateJustActivated = (
   failing: readonly FailingCheck[],
   total: number,
 ): InstanceVerdict | undefined => {
-  if (input.snapshot === undefined || isLooping(unit) || wasHealthyInThisRun(input, unit)) return undefined;
+  if (input.snapshot === undefined || isInRestartLoop(unit) || wasHealthyInThisRun(input, unit))
+    return undefined;
   const phases = failing.map(({ last }) => phaseAtPoll(input, unit, last.atMs));
   const { service, snapshot, nowMs } = input;
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
   if (phases.includes('after')) {
     // During a boot all units start at once, so a port that is still closed means `late` and not `down`.
-    const isDuringBoot = isSystemBooting(snapshot) || input.before?.verdict === 'late';
+    const isDuringBoot = isSystemBooting(snapshot) || input.previous?.verdict === 'late';
     if (
       !isDuringBoot ||
       unit.inactiveEnterMs ||
@@ -85,7 +89,7 @@ const evaluateJustActivated = (
       return undefined;
     // Before the node's clock is known, every poll counts as `after`.
     const verdict = isLateStart(service, unit, elapsedMs) ? 'late' : 'starting';
-    return { verdict, reason: startingFor(service, elapsedMs), mayBeSymptom: true, hasTimeToStart: false };
+    return { verdict, reason: startingReason(service, elapsedMs), mayBeSymptom: true, hasTimeToStart: false };
   }
   const duringGrace = failing.filter((_, index) => phases[index] === 'grace');
   if (duringGrace.length === 0) return plainVerdict('starting', note('just came up', { label: 'starting' }));
@@ -94,7 +98,7 @@ const evaluateJustActivated = (
   // Until its port opens, failing checks are normal.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
   const because = isExpected ? undefined : joinChecks(duringGrace, total);
-  const reason = { ...startingFor(service, elapsedMs), ...(because && { because }) };
+  const reason = { ...startingReason(service, elapsedMs), ...(because && { because }) };
   return { verdict: 'starting', reason, mayBeSymptom: true, hasTimeToStart: true };
 };
 
@@ -102,17 +106,17 @@ const evaluateJustActivated = (
  * The verdict for an instance whose failures its start explains: systemd starts its unit or has queued it, or the unit
  * has been active for less than a start may take and was not healthy since. Undefined: the failures count.
  */
-export const judgeIfStarting = (
+export const evaluateIfStarting = (
   input: InstanceInput,
   unit: UnitFacts,
-  results: readonly JudgedCheck[],
+  results: readonly EvaluatedCheck[],
 ): InstanceVerdict | undefined => {
   const failing = failingChecks(input, results);
   if (input.snapshot === undefined || failing.length === 0 || !failing.every(mayEndWithStart))
     return undefined;
   if (isUp(unit)) return evaluateJustActivated(input, unit, failing, results.length);
 
-  const unitVerdict = judgeUnit(input.service, unit, input.snapshot, input.nowMs);
+  const unitVerdict = evaluateUnit(input.service, unit, input.snapshot, input.nowMs);
   if (unitVerdict === undefined || unitVerdict.verdict === 'down') return undefined;
   const responding = respondingChecks(failing);
   return unitVerdict.verdict === 'starting' && responding.length > 0
@@ -121,7 +125,7 @@ export const judgeIfStarting = (
 };
 
 /** The unit's `activeEnterMs`, once every check has passed in this run of the unit; undefined until then. */
-export const provenStart = (
+export const healthyRunStartMs = (
   input: InstanceInput,
   unit: UnitFacts,
   isHealthy: boolean,
@@ -139,9 +143,9 @@ export const provenStart = (
  * The verdict for silence while the node's first systemd snapshot is on its way: its units may be starting. Undefined:
  * no snapshot is awaited, or it does not explain the failures.
  */
-export const awaitingFirstPoll = (
+export const verdictBeforeFirstSnapshot = (
   input: InstanceInput,
-  results: readonly JudgedCheck[],
+  results: readonly EvaluatedCheck[],
 ): InstanceVerdict | undefined => {
   const failing = failingChecks(input, results).filter((check) => check.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || failing.length === 0 || !failing.every(mayEndWithStart))

@@ -7,9 +7,9 @@ import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { StepState } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { hasFailedToStart, isIdle, isLooping, isUp, unitIn } from '../../model/unit.ts';
+import { hasFailedToStart, isIdle, isInRestartLoop, isUp, unitIn } from '../../model/unit-state.ts';
+import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
 import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
-import type { InstanceInput, InstanceVerdict } from './judge-input.ts';
 
 const withUnmetStep = (
   { service, nodeContext }: InstanceInput,
@@ -24,7 +24,7 @@ const withUnmetStep = (
   const missingWork = service.quorum !== undefined && step.service === service.name ? 'join' : 'setup';
   return {
     ...baseVerdict,
-    reason: { kind: 'unmet-step', lacks: missingWork, step: { name: step.name, because } },
+    reason: { kind: 'unmet-step', missingStep: missingWork, step: { name: step.name, because } },
     unmet: step.unit,
   };
 };
@@ -61,7 +61,7 @@ const withUnfinishedStep = (
   const mayExplain =
     baseVerdict.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(input, step, unit));
   if (step !== undefined) return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;
-  if (!joining.includes(name) || isLooping(unit)) return baseVerdict;
+  if (!joining.includes(name) || isInRestartLoop(unit)) return baseVerdict;
   return {
     ...baseVerdict,
     verdict: 'starting',

@@ -4,37 +4,37 @@
  * snapshot is the state of a node's units at one poll. An idle unit is inactive and has no job. Pure.
  */
 
-import type { LeftBehind } from '../../model/cluster.ts';
+import type { StoppedWithDependency } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import type { Reason, ReasonOf, StartProgress, Waiting } from '../../model/reason.ts';
+import type { Reason, ReasonOf, StartProgress, WaitingReason } from '../../model/reason.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import {
+  awaitsActivation,
   elapsedOnNode,
-  endOf,
+  exitedOnSignal,
   hasFailed,
-  hasPassedOn,
   isBootOver,
   isCrashing,
   isDisabled,
-  isHeldBetweenTries,
   isIdle,
   isInRestartDelay,
-  isOnCall,
-  isRecurring,
   isReported,
   isRetrying,
+  isRetryWaitingForUnits,
   isRunning,
   isStartDone,
+  isTriggeredOneshot,
   isUnloaded,
   isUp,
   phaseOf,
   skippedBy,
   stalledTimer,
+  unitEndOf,
   unitIn,
-  wasDropped,
-} from '../../model/unit.ts';
-import { type InstanceVerdict, plainVerdict } from './judge-input.ts';
+  wasStartJobDropped,
+} from '../../model/unit-state.ts';
+import { type InstanceVerdict, plainVerdict } from './evaluation-input.ts';
 
 /**
  * Why a unit is inactive. `held`: a required unit is not up. `left-behind`: the unit went down together with a required
@@ -43,7 +43,7 @@ import { type InstanceVerdict, plainVerdict } from './judge-input.ts';
  */
 export type InactiveReason =
   | { readonly kind: 'held'; readonly by: UnitName }
-  | ({ readonly kind: 'left-behind' } & LeftBehind)
+  | ({ readonly kind: 'left-behind' } & StoppedWithDependency)
   | { readonly kind: 'stopped' }
   | { readonly kind: 'never' };
 
@@ -54,7 +54,7 @@ const JOINT_STOP_MS = 2000;
 const currentRunStartMs = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;
 
 /** Both units began to stop at nearly the same time. */
-export const wentTogether = (unit: UnitFacts, required: UnitFacts): boolean =>
+export const stoppedAtSameTime = (unit: UnitFacts, required: UnitFacts): boolean =>
   unit.activeExitMs !== undefined &&
   required.activeExitMs !== undefined &&
   Math.abs(unit.activeExitMs - required.activeExitMs) <= JOINT_STOP_MS;
@@ -64,7 +64,7 @@ const wasStoppedBy = (unit: UnitFacts, required: UnitFacts): boolean => {
   const downMs = unit.inactiveEnterMs ?? 0;
   // Never up in this boot: systemd dropped its start job if the required unit failed at first.
   if (downMs === 0) return (required.inactiveEnterMs ?? 0) > 0 || (required.restarts ?? 0) > 0;
-  return currentRunStartMs(required) > downMs || wentTogether(unit, required);
+  return currentRunStartMs(required) > downMs || stoppedAtSameTime(unit, required);
 };
 
 /** Explains an idle unit. `requires`: its Requires=; units that the node does not know are ignored. */
@@ -74,7 +74,7 @@ export const inactiveReasonOf = (
   snapshot: NodeUnits,
 ): InactiveReason => {
   const required = requires.flatMap((name) => unitIn(snapshot, name) ?? []).filter(isReported);
-  const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !isOnCall(other));
+  const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !awaitsActivation(other));
   if (missing !== undefined) return { kind: 'held', by: missing.unit };
   const [latest] = required
     // A finished step stops nothing, but systemd has dropped the unit's start if the step failed at first.
@@ -85,7 +85,7 @@ export const inactiveReasonOf = (
 };
 
 /** Names the first unit in the service's After= that is not up yet. */
-const waitingReason = (service: Service, snapshot: NodeUnits): Waiting => {
+const waitingReason = (service: Service, snapshot: NodeUnits): WaitingReason => {
   const unit = service.after.find((name) => {
     const other = unitIn(snapshot, name);
     return other !== undefined && isReported(other) && !isUp(other);
@@ -109,7 +109,7 @@ const startProgressOf = (
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };
 
 /** The reason for a start that has taken `elapsedMs` so far, which is undefined if it is not known. */
-export const startingFor = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
+export const startingReason = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
   kind: 'starting',
   ...startProgressOf(service, elapsedMs),
 });
@@ -124,7 +124,7 @@ const evaluateStarting = (
   unit: UnitFacts,
   elapsedMs: number | undefined,
 ): InstanceVerdict => {
-  const reason = startingFor(service, elapsedMs);
+  const reason = startingReason(service, elapsedMs);
   const isLate = elapsedMs !== undefined && isLateStart(service, unit, elapsedMs);
   return { verdict: isLate ? 'late' : 'starting', reason, hasTimeToStart: false, mayBeSymptom: isLate };
 };
@@ -141,7 +141,7 @@ export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
   const isWaiting = isInRestartDelay(unit);
   const common = {
     kind: 'failed',
-    end: endOf(unit),
+    end: unitEndOf(unit),
     restarts: unit.restarts ?? 0,
     nextTryMs: isWaiting ? nextTryMs(unit, snapshot, nowMs) : undefined,
   } as const;
@@ -151,7 +151,7 @@ export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
     const withinMs = firstMs === undefined ? undefined : lastMs - firstMs;
     return { ...common, state: 'crashing', end, crashes: { count, withinMs } };
   }
-  if (isHeldBetweenTries(unit)) return { ...common, state: 'held' };
+  if (isRetryWaitingForUnits(unit)) return { ...common, state: 'held' };
   return { ...common, state: isWaiting ? 'between-tries' : 'restarting' };
 };
 
@@ -176,7 +176,7 @@ const evaluateActivating = (
   nowMs: number,
 ): InstanceVerdict | undefined => {
   // A timer's job that is running keeps the result of its previous run.
-  if (isRecurring(unit) && !isInRestartDelay(unit)) {
+  if (isTriggeredOneshot(unit) && !isInRestartDelay(unit)) {
     // The job may hang, or may really need that long, so it is only degraded.
     if (isOverrun(unit, snapshot, nowMs)) return plainVerdict('degraded', { kind: 'overrun' });
     return (
@@ -192,7 +192,7 @@ const evaluateActivating = (
 };
 
 /** The reason for a unit that systemd is stopping: it waits for the process until `TimeoutStopSec=`. */
-export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'stopping'> => {
+export const stoppingReason = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'stopping'> => {
   // A unit that is stopped during its start was not active before.
   const wasActive = (unit.activeExitMs ?? 0) > (unit.inactiveExitMs ?? 0);
   const ms = wasActive ? elapsedOnNode(snapshot, unit.activeExitMs, nowMs) : undefined;
@@ -212,10 +212,10 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
   const inactiveReason = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
   if (inactiveReason?.kind !== 'left-behind') {
     if (unit.inactiveEnterMs || isUnloaded(unit))
-      return downVerdict({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
+      return downVerdict({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
     return downVerdict({
       kind: 'stopped',
-      how: hasBooted && wasDropped(unit) ? 'dropped' : 'not-since-boot',
+      how: hasBooted && wasStartJobDropped(unit) ? 'dropped' : 'not-since-boot',
     });
   }
   return {
@@ -225,7 +225,7 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
 };
 
 /** Evaluates an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
-export const judgeUnit = (
+export const evaluateUnit = (
   service: Service,
   unit: UnitFacts,
   snapshot: NodeUnits,
@@ -244,13 +244,13 @@ export const judgeUnit = (
     case 'between-tries':
       return evaluateActivating(service, unit, snapshot, nowMs);
     case 'failed':
-      if (hasPassedOn('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
+      if (exitedOnSignal('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
       return downVerdict(failureOf(unit, snapshot, nowMs));
     case 'stopping':
-      return downVerdict(stopping(unit, snapshot, nowMs));
+      return downVerdict(stoppingReason(unit, snapshot, nowMs));
     case 'inactive':
-      if (isOnCall(unit)) return undefined;
-      if (isHeldBetweenTries(unit))
+      if (awaitsActivation(unit)) return undefined;
+      if (isRetryWaitingForUnits(unit))
         return downVerdict({ ...failureOf(unit, snapshot, nowMs), waits: waitingReason(service, snapshot) });
       if (isIdle(unit)) return evaluateIdle(service, unit, snapshot);
       return {
@@ -265,7 +265,7 @@ export const judgeUnit = (
 };
 
 /** The reason to report if systemd says that the unit is down although its checks pass; usually undefined. */
-export const contradiction = (unit: UnitFacts): Reason | undefined => {
+export const unitContradictionOf = (unit: UnitFacts): Reason | undefined => {
   const fault = loadFault(unit);
   if (fault !== undefined) return { kind: 'contradicted', unit: fault.kind };
   if (hasFailed(unit)) return { kind: 'contradicted', unit: 'failed' };

@@ -4,14 +4,14 @@
  * reason. A step is a one-shot unit that sets a service up at the first boot. Pure.
  */
 
-import type { LeftDown } from '../../model/action.ts';
+import type { UnitLeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { requirementsOf, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
+import { topologyOn } from '../../model/topology/shared-unit-names.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
   hasBrokenFile,
@@ -24,10 +24,13 @@ import {
   isMissing,
   isStartDone,
   unitIn,
-  unmetNow,
-} from '../../model/unit.ts';
+  unmetConditionOf,
+} from '../../model/unit-state.ts';
 
-export type DeadUnits = { readonly starts: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
+export type BringUpPrediction = {
+  readonly starts: readonly UnitName[];
+  readonly leftDown: readonly UnitLeftDown[];
+};
 
 /** The fault of a unit's file that prevents any start, as the end of a sentence; usually undefined. */
 export const fileObstacle = (unit: UnitFacts): string | undefined => {
@@ -48,7 +51,7 @@ const startObstacle = (
   if (fileProblem !== undefined) return fileProblem;
   if (isIdle(unit) && unit.triggers !== undefined)
     return `waits for ${unit.triggers[0]?.unit}, which is stopped`;
-  const unmet = unmetNow(unit, conditions);
+  const unmet = unmetConditionOf(unit, conditions);
   if (unmet !== undefined) return `has an unmet ${unmet}`;
   // systemd refuses to start a failed unit that has reached its start limit, and does not report that.
   return hasFailed(unit) && !hasJob(unit) ? 'has failed' : undefined;
@@ -58,12 +61,12 @@ const startObstacle = (
  * Divides the units that are down, using the node's newest systemd snapshot and its unmet `Condition…=` settings. Both
  * lists are empty when everything is up or starting.
  */
-export const deadUnits = (
+export const predictBringUp = (
   clusterTopology: Topology,
   node: ClusterNode,
   snapshot: NodeUnits,
   conditions: UnmetConditions | undefined,
-): DeadUnits => {
+): BringUpPrediction => {
   const topology = topologyOn(clusterTopology, node);
   // The boot target starts neither user units nor scheduled jobs.
   const unitNames = watchedUnits(topology, node, snapshot).filter(
@@ -93,7 +96,7 @@ export const deadUnits = (
     }
     return undefined;
   };
-  const blockedUnits = stopped.flatMap((unit): LeftDown[] => {
+  const blockedUnits = stopped.flatMap((unit): UnitLeftDown[] => {
     const blocker = obstacles.has(unit.unit)
       ? undefined
       : blockingRequirement(unit.unit, new Set([unit.unit]));
@@ -107,7 +110,7 @@ export const deadUnits = (
 };
 
 /** "nothing is down on node02", or which units are down and why a start of the boot target does not help. */
-export const nothingToStart = (node: NodeName, leftDown: readonly LeftDown[]): string =>
+export const nothingToStartText = (node: NodeName, leftDown: readonly UnitLeftDown[]): string =>
   leftDown.length === 0
     ? `nothing is down on ${node}`
     : `nothing to start on ${node}: ${sentenceList(leftDown.map(({ unit, why }) => `${unitLabel(unit)} ${why}`))}`;

@@ -5,16 +5,16 @@
  * the instances of a node have in common. The cache never changes a result.
  */
 
-import { ANSWER_NAMES } from '../../model/answers.ts';
-import type { ClusterFacts, ClusterHealth, InstanceState, JudgeOptions } from '../../model/cluster.ts';
+import type { ClusterFacts, ClusterHealth, EvaluationOptions, InstanceState } from '../../model/cluster.ts';
+import { RESULT_NAMES } from '../../model/collector-results.ts';
 import type { InstanceId, Inventory, NodeName } from '../../model/inventory.ts';
-import { share, shareMap } from '../../model/share.ts';
+import { reuseEqualEntries, reuseIfEqual } from '../../model/structural-sharing.ts';
 import type { Placement, Placements } from '../../model/topology/placements.ts';
-import { freshPoll, isActivating, isStopping, SNAPSHOT_FRESH_MS } from '../../model/unit.ts';
+import { isActivating, isStopping, SNAPSHOT_FRESH_MS, snapshotIfFresh } from '../../model/unit-state.ts';
 import { staleAfterMs } from './check-verdict.ts';
-import type { JudgeInput, NodeContext } from './judge-input.ts';
-import type { JudgedInstance } from './judge-instance.ts';
-import { answersUnderLag } from './old-answers.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
+import { responsesUnderLag } from './outdated-responses.ts';
 
 const reportsNetworkFault = ({ processStats }: ClusterFacts): boolean =>
   [...processStats.values()].some(
@@ -48,14 +48,14 @@ export const nodesWithNewFacts = (
   };
   addChangedNodes(previousFacts.units, facts.units);
   addChangedNodes(previousFacts.clocks, facts.clocks);
-  addChangedNodes(previousFacts.links, facts.links);
+  addChangedNodes(previousFacts.connections, facts.connections);
   addChangedNodes(previousFacts.hosts, facts.hosts);
-  for (const name of ANSWER_NAMES) addChangedNodes<unknown>(previousFacts[name], facts[name]);
+  for (const name of RESULT_NAMES) addChangedNodes<unknown>(previousFacts[name], facts[name]);
   return changedNodes;
 };
 
 type CachedInstance = {
-  readonly instance: JudgedInstance;
+  readonly instance: EvaluatedInstance;
   /** From this moment on, time alone may change the verdict; -Infinity: it always may. */
   readonly untilMs: number;
 };
@@ -66,14 +66,14 @@ type Results = {
   /** Each instance evaluated on its own, before its dependencies may explain it. */
   readonly standalone: readonly CachedInstance[];
   /** Each instance after the other instances are considered. */
-  readonly members: readonly JudgedInstance[];
+  readonly members: readonly EvaluatedInstance[];
   readonly instances: readonly InstanceState[];
 };
 
 type CacheEntry = Results & {
   readonly atMs: number;
   readonly facts: ClusterFacts;
-  readonly options: JudgeOptions;
+  readonly options: EvaluationOptions;
   readonly placements: Placements;
 };
 
@@ -84,16 +84,16 @@ const entries = new WeakMap<ClusterHealth, CacheEntry>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
 const isIndependentOfTime = (context: NodeContext): boolean => {
-  const { answers, awaitsFirstPoll, power, isUndecided, steps, joining, hasRunningStep } = context;
+  const { responds, awaitsFirstPoll, power, isUndecided, steps, joining, hasRunningStep } = context;
   const hasNoSteps = !hasRunningStep && steps.length + joining.length === 0;
-  return answers && !awaitsFirstPoll && !power && !isUndecided && hasNoSteps;
+  return responds && !awaitsFirstPoll && !power && !isUndecided && hasNoSteps;
 };
 
 /**
  * True when time alone changes the text of a verdict. A healthy or down instance keeps its text until its data is too
  * old, except while systemd counts the seconds until its next attempt, or of its stop.
  */
-const changesWithTime = ({ verdict, reason, unit, ageMs }: JudgedInstance): boolean => {
+const changesWithTime = ({ verdict, reason, unit, ageMs }: EvaluatedInstance): boolean => {
   // The instance has no data that could become stale.
   if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
@@ -105,9 +105,9 @@ const changesWithTime = ({ verdict, reason, unit, ageMs }: JudgedInstance): bool
  * counts seconds; a healthy or down instance depends only on the age of its data.
  */
 export const validUntilMs = (
-  instance: JudgedInstance,
+  instance: EvaluatedInstance,
   { node, checks }: Placement,
-  { facts, options, nowMs }: JudgeInput,
+  { facts, options, nowMs }: EvaluationInput,
 ): number => {
   if (changesWithTime(instance)) return Number.NEGATIVE_INFINITY;
   let untilMs = Number.POSITIVE_INFINITY;
@@ -125,10 +125,10 @@ export const validUntilMs = (
   if (newestMs !== undefined && instance.ageMs !== undefined) {
     untilMs = Math.min(untilMs, newestMs + instance.ageMs + (shortestIntervalMs ?? options.intervalMs));
   }
-  const snapshot = freshPoll(facts.units.get(node), nowMs);
+  const snapshot = snapshotIfFresh(facts.units.get(node), nowMs);
   if (snapshot !== undefined) untilMs = Math.min(untilMs, snapshot.atMs + SNAPSHOT_FRESH_MS + 1);
-  const responses = answersUnderLag({ checkIds: checks, checks: facts.checks, snapshot, options });
-  for (const { oldFromMs } of responses) untilMs = Math.min(untilMs, oldFromMs);
+  const responses = responsesUnderLag({ checkIds: checks, checks: facts.checks, snapshot, options });
+  for (const { outdatedFromMs } of responses) untilMs = Math.min(untilMs, outdatedFromMs);
   const { certificateNotAfterMs: endMs } = instance;
   if (endMs !== undefined) untilMs = Math.min(untilMs, endMs - options.certificateWarnMs);
   return untilMs;
@@ -138,7 +138,7 @@ export const validUntilMs = (
  * Opens the cache of the previous evaluation. Each lookup returns a result that is still valid, or undefined. Nothing
  * is reused after a change of placements or options, or after the clock was set back.
  */
-export const cacheFor = (input: JudgeInput, placements: Placements) => {
+export const cacheFor = (input: EvaluationInput, placements: Placements) => {
   const { inventory, facts, options, nowMs, previous } = input;
   const entry = previous && entries.get(previous);
   const isUsable = entry?.placements === placements && entry.options === options && entry.atMs <= nowMs;
@@ -157,18 +157,19 @@ export const cacheFor = (input: JudgeInput, placements: Placements) => {
     context: (name: NodeName, nodeIndex: number, evaluate: () => NodeContext): NodeContext => {
       const context = lastResults.contexts[nodeIndex];
       const isValid = context && isIndependentOfTime(context) && !changedNodes.has(name);
-      return isValid ? context : share(context, evaluate());
+      return isValid ? context : reuseIfEqual(context, evaluate());
     },
 
     /** The cached verdict of an instance on its own facts, before its group and dependencies are considered. */
     standalone: (placement: Placement, context: NodeContext): CachedInstance | undefined => {
       const cached = lastResults.standalone[placement.index];
-      const isValid = cached && nowMs < cached.untilMs && lastResults.contexts[placement.at] === context;
+      const isValid =
+        cached && nowMs < cached.untilMs && lastResults.contexts[placement.nodeIndex] === context;
       return isValid && !hasNewFacts(placement) ? cached : undefined;
     },
 
     /** The published state of a completely evaluated instance. */
-    instance: (member: JudgedInstance, index: number): InstanceState | undefined =>
+    instance: (member: EvaluatedInstance, index: number): InstanceState | undefined =>
       member === lastResults.members[index] ? lastResults.instances[index] : undefined,
 
     /**
@@ -179,13 +180,13 @@ export const cacheFor = (input: JudgeInput, placements: Placements) => {
       if (isUsable && previous && changed.length === 0) return previous.instances;
       const byId = new Map(isUsable ? previous?.instances : undefined);
       for (const instance of changed) byId.set(instance.id, instance);
-      return isUsable ? byId : shareMap(previous?.instances, byId);
+      return isUsable ? byId : reuseEqualEntries(previous?.instances, byId);
     },
 
     /** The state of a node, given its context and the states of all instances. */
     node: (name: NodeName, nodeIndex: number, context: NodeContext, instances: readonly InstanceState[]) =>
       lastResults.contexts[nodeIndex] === context &&
-      lastResults.facts.links.get(name) === facts.links.get(name) &&
+      lastResults.facts.connections.get(name) === facts.connections.get(name) &&
       placements.byNode[nodeIndex]?.every(({ index }) => lastResults.instances[index] === instances[index])
         ? previous?.nodes.get(name)
         : undefined,

@@ -29,10 +29,10 @@ const mitigationInForce = (
   id: CapabilityId,
   { services }: ServiceVerdicts,
 ): string | undefined => {
-  const { kind, working, total, out } = impact;
+  const { kind, working, total, unavailableNodes } = impact;
   if (kind === 'lost' || kind === 'failing') return mitigationText(service, 'loss', id);
   if (kind === 'starting' || kind === 'unseen' || impact.risk?.kind === 'split') return undefined;
-  if (out.length === 0) return undefined;
+  if (unavailableNodes.length === 0) return undefined;
   const quorum = services.get(service.name)?.quorum;
   if (quorum !== undefined) {
     const text = mitigationText(service, 'quorum', id);
@@ -44,7 +44,7 @@ const mitigationInForce = (
 };
 
 /** The label of a status, such as "at risk" or "lost". It has at most 8 characters. */
-export const capabilityWord = (state: CapabilityStatus): string => (state === 'at-risk' ? 'at risk' : state);
+export const capabilityLabel = (state: CapabilityStatus): string => (state === 'at-risk' ? 'at risk' : state);
 
 /**
  * The statuses, worst first. `starting` ends by itself, so it is better than `degraded`. `unknown` may hide a failure,
@@ -60,7 +60,7 @@ const WORST_FIRST: readonly CapabilityStatus[] = [
 ];
 
 /** True if users are worse off with a capability in state `a` than with one in state `b`. */
-export const isWorse = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
+export const isWorseCapabilityStatus = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
   WORST_FIRST.indexOf(a) < WORST_FIRST.indexOf(b);
 
 /** For a lost capability, services that only degrade it are listed as causes, too. */
@@ -79,8 +79,8 @@ const STATUS_BY_IMPACT: Readonly<Record<Exclude<ServiceImpact['kind'], 'lost'>, 
 const effectOf = (row: ImpactRow, impact: ServiceImpact): CapabilityStatus => {
   if (row.severity === 'works') return 'works';
   const effect = impact.kind === 'lost' ? row.severity : STATUS_BY_IMPACT[impact.kind];
-  const isNodeFailed = row.perNode === true && impact.out.length > 0;
-  return isNodeFailed && isWorse(row.severity, effect) ? row.severity : effect;
+  const isNodeFailed = row.perNode === true && impact.unavailableNodes.length > 0;
+  return isNodeFailed && isWorseCapabilityStatus(row.severity, effect) ? row.severity : effect;
 };
 
 /** One row of the matrix, with the present state of its service and the resulting status of its capabilities. */
@@ -109,7 +109,7 @@ const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): Cap
     worksElsewhere && service.impact.some((row) => row.perNode)
       ? unavailableNodesText(impact, state)
       : undefined;
-  return { service: service.name, words: failedNodes ?? impact.text, risk: impact.risk };
+  return { service: service.name, message: failedNodes ?? impact.text, risk: impact.risk };
 };
 
 /** Lists the services behind these rows of the matrix, each once, with a description of its state. */
@@ -124,7 +124,7 @@ const causesOf = (contributions: readonly Contribution[], state: ServiceVerdicts
  * Evaluates the rows of the matrix that name no capability and only have a sentence, such as "Nobody can log in". Each
  * distinct sentence is returned like a capability: the sentence is its title, and `lost` means that it is true now.
  */
-export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
+export const evaluateEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
   const rows = contributions(state.topology, serviceImpactsOf(state));
   const rowsInvolved = rows.filter(({ row }) => row.severity !== 'works' && row.capabilities.length === 0);
   return [...Map.groupBy(rowsInvolved, ({ row }) => row.text)].map(([id, sentenceRows]) => {
@@ -140,7 +140,7 @@ export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[]
 };
 
 /** Every capability that depends on a service of this cluster, in the topology's order. */
-export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilityState[] => {
+export const evaluateCapabilities = (state: ServiceVerdicts): readonly CapabilityState[] => {
   const impacts = serviceImpactsOf(state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
   const rows = contributions(state.topology, impacts);
@@ -150,7 +150,7 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
     if (rowsInvolved.length === 0) return [];
     const worstStatus = worstEffect(rowsInvolved);
     if (flow && unwatched !== undefined && worstStatus === 'works') {
-      const cause = { service: unwatched, words: 'not watched' };
+      const cause = { service: unwatched, message: 'not watched' };
       return [{ id, title, state: 'unknown', because: [unwatched], causes: [cause] }];
     }
     // Without any data even the capabilities that no single failure affects may be down.

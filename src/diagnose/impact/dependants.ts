@@ -39,13 +39,13 @@ const degradedDependantsOf = (
       // The instance is not known to fail at its work, so the loss changes no capability and no plan.
       degradedBy: 'warning',
       reason,
-      word: reasonCell(reason),
+      label: reasonCell(reason),
       sinceMs: Math.max(state.sinceMs, instance.sinceMs),
     }));
 };
 
 /** Returns the otherwise healthy instances that a lost dependency degrades, in their degraded state. */
-export const deprivedInstances = (
+export const degradedDependants = (
   health: ClusterHealth,
   findings: readonly Finding[],
 ): readonly InstanceState[] =>

@@ -4,16 +4,16 @@
  * take over its work. Anything unknown counts against the claim. Pure.
  */
 
-import { suffersForPeer } from '../../facts/answer.ts';
+import { isCausedByPeer } from '../../facts/health-response.ts';
 import type { ClusterHealth, InstanceState, NodeState } from '../../model/cluster.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
-import { hardClosure, serviceByUnit } from '../../model/topology/graph.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
+import { allHardDependencies, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
-import { ownVerdict } from '../health/split.ts';
+import { verdictIgnoringSplit } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
-const isHealthy = (instance: InstanceState): boolean => ownVerdict(instance) === 'ok';
+const isHealthy = (instance: InstanceState): boolean => verdictIgnoringSplit(instance) === 'ok';
 
 /** The node has, or may have, a fault that no service's verdict shows. */
 const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
@@ -30,8 +30,9 @@ const isTakenOver = (
 ): boolean => {
   const members = membersOf(state, name);
   const quorum = state.services.get(name)?.quorum;
-  if (members.some(({ verdict, node }) => verdict === 'unknown' && !isOutOfReach(state, node))) return false;
-  if ((quorum !== undefined && quorum.standing !== 'held') || members.some(suffersForPeer)) return false;
+  if (members.some(({ verdict, node }) => verdict === 'unknown' && !isNodeUnreachable(state, node)))
+    return false;
+  if ((quorum !== undefined && quorum.status !== 'held') || members.some(isCausedByPeer)) return false;
   const isMajority = quorum !== undefined && quorumRule?.votes === undefined;
   const hasRoles = members.some(({ raft }) => raft !== undefined);
   const leaders = members.filter(({ raft }) => raft === 'leader');
@@ -50,7 +51,7 @@ const isTakenOver = (
 export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonly ServiceName[]): boolean => {
   const { topology, services } = state;
   // A discovered topology does not say what the cluster's users do, and an empty one is still to be discovered.
-  if (topology.isFound || topology.services.length === 0) return false;
+  if (topology.isDiscovered || topology.services.length === 0) return false;
   if (affectedServices === undefined && [...state.nodes.values()].some(hasNodeLevelFault)) return false;
   const logsErrors = ({ service, node }: InstanceState) =>
     state.facts.logErrors
@@ -63,7 +64,7 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
   return topology.services.every((service) => {
     const { name } = service;
     const impact = impacts.get(name);
-    const failingDependencies = hardClosure(topology, name).filter(
+    const failingDependencies = allHardDependencies(topology, name).filter(
       (one) => unhealthyMembersOf(one).length > 0,
     );
     const isRelevant =

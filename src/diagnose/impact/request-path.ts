@@ -9,7 +9,7 @@ import { instanceAt } from '../../model/lookup.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { FlowHop, Service, ServiceName } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
-import { judgeCapabilities } from './capabilities.ts';
+import { evaluateCapabilities } from './capabilities.ts';
 import { type Impacts, type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 /** `unwatched`: the hop leads out of the cluster, where nothing is monitored. */
@@ -34,11 +34,11 @@ export type RequestPath = {
   /** "A create-VM request fails at IAM: FlareDB has no quorum." Empty if no hop is monitored. */
   readonly sentence: string;
   /** The service at which a request fails; absent if it does not. */
-  readonly diesAt?: ServiceName;
+  readonly failsAt?: ServiceName;
   /** Later services on the path that work. */
-  readonly behind: readonly ServiceName[];
+  readonly workingDownstream: readonly ServiceName[];
   /** The documented fallbacks of the lost services, such as "Token cache (TTL)". */
-  readonly meanwhile: readonly { readonly service: ServiceName; readonly text: string }[];
+  readonly fallbacks: readonly { readonly service: ServiceName; readonly text: string }[];
 };
 
 type Context = ServiceVerdicts & { readonly impacts: Impacts };
@@ -89,7 +89,7 @@ const rootText = (context: Context, name: ServiceName, failingService: ServiceNa
   const root = rootOf(context, name);
   const { quorum, verdict } = context.services.get(root) ?? {};
   const title = serviceTitle(context.topology, root);
-  if (quorum?.standing === 'lost' && verdict !== 'blocked') {
+  if (quorum?.status === 'lost' && verdict !== 'blocked') {
     const problem = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
     return root === failingService ? problem : `${title} has ${problem}`;
   }
@@ -109,7 +109,7 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   }
   // The path's capability may also need services that are not on the path. If it is lost, no success is claimed.
   const pathCapability = context.topology.capabilities.find(({ flow }) => flow);
-  if (judgeCapabilities(context).some(({ id, state }) => id === pathCapability?.id && state === 'lost'))
+  if (evaluateCapabilities(context).some(({ id, state }) => id === pathCapability?.id && state === 'lost'))
     return '';
   const uncertainHop = firstHopIn('uncertain');
   if (uncertainHop !== undefined) {
@@ -156,9 +156,10 @@ export const requestPath = (state: ServiceVerdicts): RequestPath => {
     verdict:
       worstState === 'dead' ? 'down' : (hops.find((hop) => hop.state === worstState)?.verdict ?? 'unknown'),
     sentence: sentenceOf(context, hops),
-    diesAt: deadHop && failingServiceOf(deadHop.hop),
-    behind: deadHop === undefined ? [] : receivers(hops.slice(firstDeadIndex + 1), 'passes', 'slow'),
-    meanwhile: receivers(hops, 'dead').flatMap((name) => {
+    failsAt: deadHop && failingServiceOf(deadHop.hop),
+    workingDownstream:
+      deadHop === undefined ? [] : receivers(hops.slice(firstDeadIndex + 1), 'passes', 'slow'),
+    fallbacks: receivers(hops, 'dead').flatMap((name) => {
       const text = mitigationOnLoss(serviceByName(topology, name));
       return text === undefined ? [] : [{ service: name, text }];
     }),

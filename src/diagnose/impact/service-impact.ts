@@ -13,18 +13,18 @@ import type {
   ServiceState,
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { allNodes, listNodes } from '../../model/text/name-lists.ts';
+import { allNodesPhrase, listNodes } from '../../model/text/name-lists.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { needsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
-import { ownVerdict } from '../health/split.ts';
+import { verdictIgnoringSplit } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
-import { joined } from '../reasons/row.ts';
+import { joinWithCommas } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
 
 /** The part of an evaluated state that the impact depends on; a hypothetical state works, too. */
@@ -46,7 +46,7 @@ export type ServiceImpact = {
   /** Every instance that answers is too slow, or works without its cache. */
   readonly slow: boolean;
   /** The nodes on which the service is down, blocked by a dependency, or unreachable. */
-  readonly out: readonly NodeName[];
+  readonly unavailableNodes: readonly NodeName[];
   /** How many of its instances work, out of `total`. */
   readonly working: number;
   readonly total: number;
@@ -57,13 +57,13 @@ export type ServiceImpact = {
 type Member = InstanceState & { readonly unreachable: boolean };
 
 /** The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. */
-export const isDegradedButAnswering = (member: InstanceState): boolean =>
+export const isDegradedButResponding = (member: InstanceState): boolean =>
   member.verdict === 'degraded' &&
   member.degradedBy !== 'fault' &&
   member.checks.every((check) => check.verdict === 'ok' || check.reason?.kind === 'slow');
 
 const isSlow = (member: Member): boolean =>
-  isDegradedButAnswering(member) && member.checks.some((check) => check.reason?.kind === 'slow');
+  isDegradedButResponding(member) && member.checks.some((check) => check.reason?.kind === 'slow');
 
 /** A dependency blocks the instance, but some of its checks pass, as with a proxy that has lost one backend. */
 const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
@@ -72,7 +72,7 @@ const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
 /** How well the instance does its work for callers, which a mere warning does not change. */
 const workingVerdict = (instance: InstanceState): InstanceState['verdict'] => {
   if (isPartlyBlocked(instance)) return 'degraded';
-  return instance.degradedBy === 'warning' ? 'ok' : ownVerdict(instance);
+  return instance.degradedBy === 'warning' ? 'ok' : verdictIgnoringSplit(instance);
 };
 
 const isUnavailable = (member: Member): boolean =>
@@ -82,30 +82,30 @@ const isUnavailable = (member: Member): boolean =>
 const isFirstBoot = (node: NodeState | undefined): boolean =>
   node?.power === 'booting' &&
   node.refusingSinceMs !== undefined &&
-  node.link.state !== 'none' &&
-  node.link.goneMs === undefined;
+  node.connection.state !== 'none' &&
+  node.connection.goneMs === undefined;
 
 const isUnseen = (member: Member): boolean => member.verdict === 'unknown' && !member.unreachable;
 
 const onNodesText = (nodes: readonly NodeName[], total = nodes.length): string =>
-  `on ${nodes.length === total && total !== 1 ? allNodes(total) : listNodes(nodes)}`;
+  `on ${nodes.length === total && total !== 1 ? allNodesPhrase(total) : listNodes(nodes)}`;
 
 /** Where a service does not work: "down on node02, unreachable on node03"; undefined if there is no such node. */
 export const unavailableNodesText = (
-  { out, total }: ServiceImpact,
+  { unavailableNodes, total }: ServiceImpact,
   state: ServiceVerdicts,
 ): string | undefined => {
-  const unreachableNodes = out.filter((node) => isOutOfReach(state, node));
-  const down = out.filter((node) => !unreachableNodes.includes(node));
+  const unreachableNodes = unavailableNodes.filter((node) => isNodeUnreachable(state, node));
+  const down = unavailableNodes.filter((node) => !unreachableNodes.includes(node));
   const describe = (state: string, nodes: readonly NodeName[]) =>
     nodes[0] && `${state} ${onNodesText(nodes, total)}`;
-  return joined(describe('down', down), describe('unreachable', unreachableNodes)) || undefined;
+  return joinWithCommas(describe('down', down), describe('unreachable', unreachableNodes)) || undefined;
 };
 
 const lostText = (topology: Topology, state: ServiceState, members: readonly Member[]): string => {
   const { quorum, verdict, blockedBy } = state;
   if (verdict === 'blocked' && blockedBy) return `blocked by ${serviceTitle(topology, blockedBy.service)}`;
-  if (quorum?.standing === 'lost') {
+  if (quorum?.status === 'lost') {
     return quorum.votes < quorum.needed
       ? `quorum lost, ${quorum.votes} of ${quorum.expected} votes`
       : `no leader, ${quorum.votes} of ${quorum.expected} answer`;
@@ -156,8 +156,8 @@ const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean
 
 const raftImpact = (members: readonly Member[], quorum: QuorumState): ImpactStatus | undefined => {
   const votes = `${quorum.votes} of ${quorum.expected} votes`;
-  if (quorum.standing === 'forming') return { kind: 'starting', text: `forming, ${votes}` };
-  if (quorum.standing === 'unknown') return { kind: 'unseen', text: `${votes} seen` };
+  if (quorum.status === 'forming') return { kind: 'starting', text: `forming, ${votes}` };
+  if (quorum.status === 'unknown') return { kind: 'unseen', text: `${votes} seen` };
   for (const fault of quorum.faults) {
     if (fault.kind === 'no-leader') {
       return members.some(isUnseen)
@@ -191,7 +191,7 @@ const instancesImpact = (members: readonly Member[]): ImpactStatus => {
   }
   const [firstWorking, ...otherWorking] = [
     ...healthy,
-    ...withVerdict('degraded').filter(isDegradedButAnswering),
+    ...withVerdict('degraded').filter(isDegradedButResponding),
   ];
   const isLast = otherWorking.length + starting.length + unseen.length === 0 && members.length > 1;
   if (!isLast || firstWorking === undefined) return WORKS;
@@ -240,7 +240,7 @@ const serviceImpactOf = (
     // When members disagree about the leader, each side goes on working. That is a risk of the group, not a fault of
     // this member.
     verdict: workingVerdict(instance),
-    unreachable: isOutOfReach(cluster, instance.node),
+    unreachable: isNodeUnreachable(cluster, instance.node),
   }));
   const unavailable = members.filter(
     (member) => isUnavailable(member) && !isFirstBoot(cluster.nodes.get(member.node)),
@@ -253,8 +253,8 @@ const serviceImpactOf = (
       ? { kind: 'unseen', text: 'no node answers' }
       : impactStatusOf(cluster.topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
-    out: hasNoData ? [] : unavailable.map(({ node }) => node),
-    working: members.filter((member) => member.verdict === 'ok' || isDegradedButAnswering(member)).length,
+    unavailableNodes: hasNoData ? [] : unavailable.map(({ node }) => node),
+    working: members.filter((member) => member.verdict === 'ok' || isDegradedButResponding(member)).length,
     total: members.length,
     passesChecks: state.verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp'),
   };

@@ -6,10 +6,10 @@
 
 import type { CapabilityState, ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { allHardDependencies, serviceTitle } from '../../model/topology/graph.ts';
 import type { CapabilityId, Topology } from '../../model/topology.ts';
-import { judgeEffects } from '../impact/capabilities.ts';
+import { evaluateEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from '../impact/service-impact.ts';
 
@@ -149,7 +149,7 @@ export const effectSentences = (effects: readonly Pick<CapabilityState, 'title' 
  */
 export const presentEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
   const impacts = serviceImpactsOf(state);
-  return judgeEffects(state).map((effect) => {
+  return evaluateEffects(state).map((effect) => {
     const clients = state.topology.services.filter(
       ({ needs, mayNeed = [] }) =>
         needs.length + mayNeed.length > 0 &&
@@ -172,7 +172,9 @@ const effectsOf = (state: ServiceVerdicts, causes: readonly Finding[]): readonly
   );
   const ofCauses = active.filter(({ because }) => because.some((name) => failing.has(name)));
   const ofDependents = active.filter(({ because }) =>
-    because.some((name) => hardClosure(state.topology, name).some((dependency) => failing.has(dependency))),
+    because.some((name) =>
+      allHardDependencies(state.topology, name).some((dependency) => failing.has(dependency)),
+    ),
   );
   const effects = ofCauses.length > 0 ? ofCauses : ofDependents;
   const lost = effects.filter((effect) => effect.state === 'lost');

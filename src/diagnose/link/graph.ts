@@ -3,8 +3,8 @@
  * its basis. The causes are the roots. Edges are computed only for the vertices that are queried. Pure.
  */
 
+import { groupsOf } from '../../model/collections.ts';
 import type { Basis } from '../../model/finding.ts';
-import { groupsOf } from '../../model/pick.ts';
 
 /** A vertex that may explain another one, with the observation that connects the two. */
 export type Lead<Vertex> = { readonly to: Vertex; readonly evidence?: string };

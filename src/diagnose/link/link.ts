@@ -7,21 +7,21 @@
  */
 
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
+import { unanimous } from '../../model/collections.ts';
 import type { CausalEdge, Finding } from '../../model/finding.ts';
 import { instanceSubject, subjectName } from '../../model/finding.ts';
 import { explainedBy, instancesAmong } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
-import { unanimous } from '../../model/pick.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { isFailing } from '../../model/unit.ts';
+import { isFailing } from '../../model/unit-state.ts';
 import type { Detected } from '../detectors/detector.ts';
 import { servesNobody } from '../health/rollup.ts';
 import { delaysOf } from '../signals/delays.ts';
 import { explanationOf } from '../signals/log-errors.ts';
-import { buildFinding, commonLine } from './build.ts';
+import { buildFinding, commonLogLine } from './build-finding.ts';
 import type { Edge } from './graph.ts';
 import { needsCause } from './members.ts';
-import { mergeAlike } from './merge.ts';
+import { groupEqualDetections } from './merge.ts';
 import type { Cause } from './recurrence.ts';
 import { joinEpisodes } from './recurrence.ts';
 import type { CausalGraph, Vertex } from './rules.ts';
@@ -33,7 +33,7 @@ const withLogEvidence = (detection: Detected, cluster: ClusterHealth): Detected 
   const { inspect } = detection.detector;
   if (inspect === undefined) return detection;
   const results = detection.subjects.map((subject) => inspect(subject, cluster));
-  const commonLog = commonLine(results.map(({ log }) => log));
+  const commonLog = commonLogLine(results.map(({ log }) => log));
   const explanation = detection.isUnexplained
     ? explanationOf(instancesAmong(cluster, detection.subjects), commonLog, cluster)
     : undefined;
@@ -148,7 +148,7 @@ const presentCauses = (
     if (copy !== undefined || isRoot)
       originalByCopy.set(withLogEvidence(copy ?? original, cluster), original);
   }
-  return mergeAlike([...originalByCopy.keys()], cluster).map((group) => ({
+  return groupEqualDetections([...originalByCopy.keys()], cluster).map((group) => ({
     finding: buildFinding(group, [], cluster),
     sources: group.flatMap((copy) => originalByCopy.get(copy) ?? []),
   }));
@@ -238,7 +238,7 @@ const causesOfGroup = (
   const measuresUsers = group[0]?.detector.measuresUsers;
   return [...causes]
     .filter(({ inMaintenance }) => !(inMaintenance && measuresUsers))
-    .toSorted((a, b) => a.changed.fromMs - b.changed.fromMs);
+    .toSorted((a, b) => a.changeInterval.fromMs - b.changeInterval.fromMs);
 };
 
 /** All findings, not yet ranked. `detections` are in the order of their detectors. */
@@ -266,7 +266,7 @@ export const linkSymptoms = (detections: readonly Detected[], cluster: ClusterHe
   const causeFindings = [...new Set(causeByRoot.values())];
 
   // 3. Build the other findings, each with its causes.
-  const symptomFindings = mergeAlike([...anomalies, ...symptoms], cluster).map((group) => {
+  const symptomFindings = groupEqualDetections([...anomalies, ...symptoms], cluster).map((group) => {
     const finding = buildFinding(group, causesOfGroup(group, causeByRoot, graph), cluster);
     return withSuspects(withMaintenance(finding, cluster), causeFindings, cluster);
   });

@@ -1,24 +1,24 @@
 /** Says which members of a service need a cause, and which are to blame for the state of their group. Pure. */
 
 import type { ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
-import { subjectWord } from '../../model/finding.ts';
-import { isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { subjectShortName } from '../../model/finding.ts';
+import { isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import type { Detected } from '../detectors/detector.ts';
 import { reportsRefusal } from '../health/check-verdict.ts';
 import { isWorking } from '../health/quorum.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
-import { ourSideFaultOf } from '../reasons/text.ts';
+import { localFaultOfReason } from '../reasons/text.ts';
 
 /** The member is known to have no vote at present, and is not merely without data. */
 const givesNoVote = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   instance.raft === undefined &&
   !isWorking(instance) &&
-  (instance.verdict !== 'unknown' || isOutOfReach(cluster, instance.node));
+  (instance.verdict !== 'unknown' || isNodeUnreachable(cluster, instance.node));
 
 const suggestsNoLeader = (reason: InstanceState['reason']): boolean =>
-  reason?.kind === 'answer' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
+  reason?.kind === 'response' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
 
 /**
  * The member runs, but reports that it is unhealthy or has no leader, as any member does that reaches too few peers. A
@@ -32,7 +32,7 @@ const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolea
 
 /** True if the member cannot be blamed yet, because the other members of its group have not been polled. */
 const awaitsPeerPolls = (instance: InstanceState, cluster: ClusterHealth): boolean =>
-  cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isWithoutPeers(instance);
+  cluster.services.get(instance.service)?.quorum?.status === 'unknown' && isWithoutPeers(instance);
 
 /** The members whose failure keeps a service from working; empty if none can be named. */
 export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly InstanceState[] => {
@@ -40,11 +40,11 @@ export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readon
   const { quorum, primaries } = cluster.services.get(service) ?? {};
   const leaders = concurrentLeadersOf({ quorum, primaries });
   // A group that has lost its quorum serves nobody, whoever claims to lead it.
-  if (leaders.length > 0 && quorum?.standing !== 'lost')
+  if (leaders.length > 0 && quorum?.status !== 'lost')
     return members.filter(({ node }) => leaders.includes(node));
   if (quorum === undefined) {
     const unavailableMembers = members.filter(
-      ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isOutOfReach(cluster, node),
+      ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isNodeUnreachable(cluster, node),
     );
     return unavailableMembers.length > 0 ? unavailableMembers : members.filter(isUnhealthy);
   }
@@ -61,24 +61,24 @@ export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readon
 };
 
 /** The member fails only because too few other members are there to elect a leader. */
-export const lacksPartners = (
+export const hasTooFewPeers = (
   instance: InstanceState,
   quorum: QuorumState,
   cluster: ClusterHealth,
 ): boolean => {
   if (instance.verdict !== 'degraded') return false;
-  const isIsolated = quorum.standing === 'lost' && isWithoutPeers(instance);
+  const isIsolated = quorum.status === 'lost' && isWithoutPeers(instance);
   if (!isIsolated && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
   return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
 };
 
 /** The most common cause of a service's members. Of equally common ones, a fault of the service itself wins. */
-export const mostCommon = (
+export const mostCommonCause = (
   causes: readonly (Detected | undefined)[],
   service: ServiceName,
 ): Detected | undefined => {
   const topicOf = ({ subjects: [subject], detector }: Detected): string =>
-    subject === undefined || subject.kind === 'node' ? detector.kind : subjectWord(subject);
+    subject === undefined || subject.kind === 'node' ? detector.kind : subjectShortName(subject);
   const knownCauses = causes.filter((cause) => cause !== undefined);
   const groups = [...Map.groupBy(knownCauses, topicOf)].map(([topic, group]) => ({
     first: group[0],
@@ -95,7 +95,7 @@ export const mostCommon = (
 export const needsCause = (instance: InstanceState, cluster: ClusterHealth): boolean => {
   // The first answers arrive one by one. A member that has lost its peers must not be blamed for answering first.
   const isFirstPoll = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
-  const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
-  const isFailing = isUnhealthy(instance) || isUncheckable || isOutOfReach(cluster, instance.node);
+  const isUncheckable = instance.verdict === 'unknown' && localFaultOfReason(instance.reason) !== undefined;
+  const isFailing = isUnhealthy(instance) || isUncheckable || isNodeUnreachable(cluster, instance.node);
   return isFailing && !(isFirstPoll && awaitsPeerPolls(instance, cluster));
 };

@@ -5,12 +5,12 @@
 
 import { templateOf } from '../../logs/new-lines.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import { groupsOf } from '../../model/pick.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { hasSucceeded, ranOutOfMemory } from '../../model/unit.ts';
+import { hasSucceeded, ranOutOfMemory } from '../../model/unit-state.ts';
 import type { Detected, Detection } from '../detectors/detector.ts';
-import { onsetOf, TOGETHER_MS } from './onset.ts';
+import { onsetOf, SAME_EVENT_MS } from './onset.ts';
 
 /** The fields of a reason whose numbers identify a fault. Other numbers, such as counters, change from poll to poll. */
 const IDENTIFYING_FIELDS: ReadonlySet<string> = new Set(['exitCode', 'code', 'port', 'limit']);
@@ -43,21 +43,23 @@ const splitByReason = (items: readonly InstanceDetection[]): readonly (readonly 
   return groupsOf(items, keyOf);
 };
 
-/** Splits the items wherever more than `TOGETHER_MS` passed between two failures. Each group keeps the items' order. */
+/** Splits the items wherever more than `SAME_EVENT_MS` passed between two failures. Each group keeps the items' order. */
 const splitByTime = (
   items: readonly InstanceDetection[],
   cluster: ClusterHealth,
 ): readonly (readonly InstanceDetection[])[] => {
-  const times = items.map(({ detection }) => onsetOf(detection.subjects[0], detection, cluster).changed.toMs);
+  const times = items.map(
+    ({ detection }) => onsetOf(detection.subjects[0], detection, cluster).changeInterval.toMs,
+  );
   const sortedTimes = times.toSorted((a, b) => a - b);
   const groupStarts = sortedTimes.filter(
-    (ms, index) => ms - (sortedTimes[index - 1] ?? -Infinity) > TOGETHER_MS,
+    (ms, index) => ms - (sortedTimes[index - 1] ?? -Infinity) > SAME_EVENT_MS,
   );
   return groupsOf(items, (_, index) => groupStarts.findLast((ms) => ms <= (times[index] ?? 0)));
 };
 
 /** The detections in groups, each of which becomes one finding. The groups are in the order of their first detections. */
-export const mergeAlike = (
+export const groupEqualDetections = (
   detections: readonly Detected[],
   cluster: ClusterHealth,
 ): readonly (readonly Detected[])[] => {

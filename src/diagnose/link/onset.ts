@@ -3,7 +3,7 @@
  * the first bad one. For a problem from before the console started, systemd or a certificate may have the time. Pure.
  */
 
-import { ourTimeAt, UNCERTAIN_MS } from '../../facts/node-clock.ts';
+import { CLOCK_UNCERTAINTY_MS, localTimeAt } from '../../facts/node-clock.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { ChangeInterval, Finding, SharedTag, Subject } from '../../model/finding.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
@@ -14,13 +14,13 @@ import {
   suspectInstances,
   unhealthySince,
 } from '../../model/lookup.ts';
-import { slowestMs } from '../../model/topology/check-schedule.ts';
-import { isUp } from '../../model/unit.ts';
+import { slowestCheckIntervalMs } from '../../model/topology/check-schedule.ts';
+import { isUp } from '../../model/unit-state.ts';
 import type { Detection } from '../detectors/detector.ts';
 import { slowLimitMs } from '../health/check-verdict.ts';
-import { mayLackPartner } from '../health/diagnostics.ts';
+import { mayHaveUnreachablePartner } from '../health/diagnostics.ts';
 
-export type Onset = Pick<Finding, 'sinceMs' | 'changed' | 'isOlder'>;
+export type Onset = Pick<Finding, 'sinceMs' | 'changeInterval' | 'predatesConsole'>;
 
 /** When the newest run of failures began; undefined while the check does not fail. */
 const failureOnset = (
@@ -35,7 +35,8 @@ const failureOnset = (
 const slownessOnset = (facts: CheckFacts): ChangeInterval | undefined => {
   const { history } = facts;
   const lastNormalIndex = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
-  const [lastNormal, firstSlow] = [history[lastNormalIndex], history[lastNormalIndex + 1]];
+  const lastNormal = history[lastNormalIndex];
+  const firstSlow = history[lastNormalIndex + 1];
   return firstSlow && { fromMs: lastNormal?.atMs ?? firstSlow.atMs, toMs: firstSlow.atMs };
 };
 
@@ -53,14 +54,14 @@ const earliestChange = (changes: readonly ChangeInterval[]): ChangeInterval => (
 
 export const earliestOnset = (onsets: readonly Onset[]): Onset => ({
   sinceMs: Math.min(...onsets.map(({ sinceMs }) => sinceMs)),
-  changed: earliestChange(onsets.map(({ changed }) => changed)),
-  isOlder: onsets.some(({ isOlder }) => isOlder) || undefined,
+  changeInterval: earliestChange(onsets.map(({ changeInterval }) => changeInterval)),
+  predatesConsole: onsets.some(({ predatesConsole }) => predatesConsole) || undefined,
 });
 
 /** A change that only a verdict shows began at most one poll interval before that verdict. */
 const onsetBeforeVerdict = (sinceMs: number, intervalMs: number): Onset => ({
   sinceMs,
-  changed: { fromMs: sinceMs - intervalMs, toMs: sinceMs },
+  changeInterval: { fromMs: sinceMs - intervalMs, toMs: sinceMs },
 });
 
 const instanceOnset = (instance: InstanceState, cluster: ClusterHealth): Onset => {
@@ -71,10 +72,10 @@ const instanceOnset = (instance: InstanceState, cluster: ClusterHealth): Onset =
   const checks = mainChecks.some(({ verdict }) => verdict !== 'ok') ? mainChecks : instance.checks;
   const onset = onsetBeforeVerdict(
     unhealthySince(instance),
-    slowestMs(checks, cluster.facts, cluster.options),
+    slowestCheckIntervalMs(checks, cluster.facts, cluster.options),
   );
   const changes = checkOnsets({ ...instance, checks }, cluster);
-  return changes.length === 0 ? onset : { ...onset, changed: earliestChange(changes) };
+  return changes.length === 0 ? onset : { ...onset, changeInterval: earliestChange(changes) };
 };
 
 /** A node fails in one event, after the last good poll of any of its checks. An earlier failure there is another event. */
@@ -90,7 +91,7 @@ const nodeOnset = (
   if (changes.length === 0) return onsetBeforeVerdict(firstMs, cluster.options.intervalMs);
   const fromMs = Math.max(...changes.map((change) => change.fromMs));
   const toMs = Math.min(...changes.flatMap((change) => (change.toMs < fromMs ? [] : change.toMs)));
-  return { sinceMs: firstMs, changed: { fromMs, toMs } };
+  return { sinceMs: firstMs, changeInterval: { fromMs, toMs } };
 };
 
 /** The onset of the subject's problem, as observed by the polls. */
@@ -99,7 +100,7 @@ const observedOnset = (subject: Subject, detection: Detection, cluster: ClusterH
     const affectedInstances = [
       ...(detection.covers ?? []),
       ...(detection.coversUnexplained ?? []),
-      ...(detection.disconnects ? suspectInstances(cluster).filter(mayLackPartner) : []),
+      ...(detection.disconnects ? suspectInstances(cluster).filter(mayHaveUnreachablePartner) : []),
     ];
     const onNode = affectedInstances.filter(({ node }) => node === subject.node);
     return nodeOnset(subject.node, onNode, cluster);
@@ -118,7 +119,7 @@ const stopTimeMs = (subject: Subject, cluster: ClusterHealth): number | undefine
   if (unit === undefined || isUp(unit) || subject.kind === 'service') return undefined;
   // A unit whose start has failed was never active.
   const onNodeMs = unit.activeExitMs || unit.inactiveEnterMs;
-  return onNodeMs ? ourTimeAt(cluster.facts.clocks.get(subject.node) ?? [], onNodeMs) : undefined;
+  return onNodeMs ? localTimeAt(cluster.facts.clocks.get(subject.node) ?? [], onNodeMs) : undefined;
 };
 
 /** When the problem began for one subject of a detection, or for a detection without subjects. */
@@ -130,17 +131,24 @@ export const onsetOf = (
   const { facts, options } = cluster;
   if (subject === undefined || detection.sinceMs !== undefined) {
     const onset = onsetBeforeVerdict(detection.sinceMs ?? facts.startedAtMs, options.intervalMs);
-    return { ...onset, changed: detection.changed ?? onset.changed, isOlder: detection.isOlder };
+    return {
+      ...onset,
+      changeInterval: detection.changeInterval ?? onset.changeInterval,
+      predatesConsole: detection.predatesConsole,
+    };
   }
   const recordedMs = detection.brokeAtMs ?? stopTimeMs(subject, cluster);
   if (recordedMs === undefined || recordedMs >= facts.startedAtMs)
     return observedOnset(subject, detection, cluster);
-  const changed = { fromMs: recordedMs - UNCERTAIN_MS, toMs: recordedMs + UNCERTAIN_MS };
-  return { sinceMs: recordedMs, changed, isOlder: true };
+  const changeInterval = {
+    fromMs: recordedMs - CLOCK_UNCERTAINTY_MS,
+    toMs: recordedMs + CLOCK_UNCERTAINTY_MS,
+  };
+  return { sinceMs: recordedMs, changeInterval, predatesConsole: true };
 };
 
 /** Changes that are further apart are separate events, ms. */
-export const TOGETHER_MS = 10_000;
+export const SAME_EVENT_MS = 10_000;
 
 /**
  * The tag, such as a rack or a switch, that all of these nodes have and some other node lacks, if the nodes changed
@@ -154,7 +162,7 @@ export const sharedTag = (
   const changes = [...nodes.values()];
   const withinMs =
     Math.max(...changes.map(({ toMs }) => toMs)) - Math.min(...changes.map(({ fromMs }) => fromMs));
-  if (withinMs > TOGETHER_MS) return undefined;
+  if (withinMs > SAME_EVENT_MS) return undefined;
   const tagAssignments = inventory.nodes.flatMap(({ name, tags }) => tags.map((tag) => ({ name, tag })));
   const [narrowest] = [...Map.groupBy(tagAssignments, ({ tag }) => tag)]
     .map(([tag, members]) => ({

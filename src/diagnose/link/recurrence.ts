@@ -3,14 +3,14 @@
 import type { ClusterHealth } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { hasSubject } from '../../model/finding.ts';
-import { instancesAmong, isOutOfReach, isUnhealthy } from '../../model/lookup.ts';
+import { instancesAmong, isNodeUnreachable, isUnhealthy } from '../../model/lookup.ts';
 import type { Detected } from '../detectors/detector.ts';
 import { detectorOf } from '../detectors/list.ts';
-import { buildFinding } from './build.ts';
+import { buildFinding } from './build-finding.ts';
 
 /** Whether the present cause is an episode of a recurring fault. */
 const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): boolean =>
-  isPartOf(cause, { ...recurring, kind: episodeKind }) ||
+  isSignOf(cause, { ...recurring, kind: episodeKind }) ||
   (cause.kind === episodeKind && recurring.subjects.some((subject) => hasSubject(cause, subject)));
 
 /** A cause with the detections that were merged into it. */
@@ -32,18 +32,24 @@ export const joinEpisodes = (
     const episode =
       causeWithSameId ??
       causes.find(
-        ({ finding }) => !finding.rhythm && isEpisodeOf(series, detection.episodeKind ?? '', finding),
+        ({ finding }) => !finding.recurrence && isEpisodeOf(series, detection.episodeKind ?? '', finding),
       );
     if (episode !== undefined) {
       const { finding, sources } = episode;
-      const { sinceMs, changed } = series.sinceMs < finding.changed.fromMs ? series : finding;
-      const joinedFinding = { ...finding, id: series.id, rhythm: series.rhythm, sinceMs, changed };
+      const { sinceMs, changeInterval } = series.sinceMs < finding.changeInterval.fromMs ? series : finding;
+      const joinedFinding = {
+        ...finding,
+        id: series.id,
+        recurrence: series.recurrence,
+        sinceMs,
+        changeInterval,
+      };
       causes[causes.indexOf(episode)] = { finding: joinedFinding, sources };
       continue;
     }
     const hasOtherProblem =
       instancesAmong(cluster, series.subjects).some(
-        (one) => isUnhealthy(one) || isOutOfReach(cluster, one.node),
+        (one) => isUnhealthy(one) || isNodeUnreachable(cluster, one.node),
       ) || causes.some(({ finding }) => series.subjects.some((subject) => hasSubject(finding, subject)));
     if (!hasOtherProblem) causes.push({ finding: series, sources: [detection] });
   }
@@ -54,7 +60,7 @@ export const joinEpisodes = (
  * Whether `sign` is merely a sign of `fault`: `sign` is transient, such as a failing check, and `fault` is a definite
  * fault that shares a service and a node with it.
  */
-export const isPartOf = (sign: FaultScope, fault: FaultScope): boolean =>
+export const isSignOf = (sign: FaultScope, fault: FaultScope): boolean =>
   detectorOf(sign).isTransient === true &&
   detectorOf(fault).isTransient !== true &&
   sign.services.some((name) => fault.services.includes(name)) &&

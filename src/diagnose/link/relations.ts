@@ -12,11 +12,12 @@ const UNRELATED_MS = 300_000;
 /** A cause may be detected this long after its effect, because some collectors run rarely, ms. */
 const DETECTION_LAG_MS = 60_000;
 
-type Onset = Pick<Finding, 'sinceMs' | 'isOlder'>;
+type Onset = Pick<Finding, 'sinceMs' | 'predatesConsole'>;
 
 /** Whether the cause began long after the effect. What the first polls found may be of any age. */
 export const isTooLate = (cause: Onset, effectMs: number, { facts }: ClusterHealth): boolean =>
-  cause.sinceMs - (cause.isOlder ? effectMs : Math.max(effectMs, facts.startedAtMs)) > DETECTION_LAG_MS;
+  cause.sinceMs - (cause.predatesConsole ? effectMs : Math.max(effectMs, facts.startedAtMs)) >
+  DETECTION_LAG_MS;
 
 /**
  * Whether the cause began long before the effect. False if the first polls found the effect, whose age is then

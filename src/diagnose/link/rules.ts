@@ -6,21 +6,21 @@
  * rules are tried. Pure.
  */
 
-import { suffersForPeer } from '../../facts/answer.ts';
+import { isCausedByPeer } from '../../facts/health-response.ts';
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth, InstanceState, ServiceState, StepState } from '../../model/cluster.ts';
 import type { Basis, Subject } from '../../model/finding.ts';
 import { instanceSubject, serviceSubject, stepSubject, subjectName } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isOutOfReach, isUnhealthy, membersOf } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { hardClosure } from '../../model/topology/graph.ts';
+import { instanceAt, isNodeUnreachable, isUnhealthy, membersOf } from '../../model/lookup.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { allHardDependencies } from '../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { exitedWithError, isRecurring } from '../../model/unit.ts';
+import { exitedWithError, isTriggeredOneshot } from '../../model/unit-state.ts';
 import type { Detected } from '../detectors/detector.ts';
 import { isServing } from '../health/blocked.ts';
-import { mayLackPartner } from '../health/diagnostics.ts';
+import { mayHaveUnreachablePartner } from '../health/diagnostics.ts';
 import { failingFronts } from '../health/front-checks.ts';
 import { runsOnFaultyDisk } from '../health/host-faults.ts';
 import { instanceOfUnit } from '../signals/delays.ts';
@@ -28,9 +28,9 @@ import type { DependencyPath } from '../signals/dependencies.ts';
 import { dependencyPaths } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
 import { explainingErrors, isAboutConnection } from '../signals/log-errors.ts';
-import { hopsText, waitStates, waitsFor } from '../signals/waits.ts';
+import { hopsByAwaitedInstance, hopsText, waitStates } from '../signals/waits.ts';
 import { createGraph, type Lead, type Rule } from './graph.ts';
-import { culpritsOf, lacksPartners, mostCommon, needsCause } from './members.ts';
+import { culpritsOf, hasTooFewPeers, mostCommonCause, needsCause } from './members.ts';
 import { onsetOf } from './onset.ts';
 import { isTooEarly, isTooLate, namesInstance } from './relations.ts';
 
@@ -65,12 +65,12 @@ const leadsTo = (...vertices: readonly (Vertex | undefined)[]): Leads =>
   vertices.flatMap((to) => (to ? { to } : []));
 
 const isFailingOrUnreachable = (instance: InstanceState, cluster: ClusterHealth): boolean =>
-  isUnhealthy(instance) || isOutOfReach(cluster, instance.node);
+  isUnhealthy(instance) || isNodeUnreachable(cluster, instance.node);
 
 /** The instance is seen to be slow, as opposed to failing at once. */
 const isDelayed = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   (waitStates(cluster).get(instance)?.delay.source ?? 'errors') !== 'errors' ||
-  waitsFor(cluster).has(instance);
+  hopsByAwaitedInstance(cluster).has(instance);
 
 /** The first detection about the instance itself. Throttling does not explain requests that fail at once. */
 const detectionAt = (instance: InstanceState, { fallbackCauses, cluster }: Context): Detected | undefined =>
@@ -103,7 +103,7 @@ const typicalMember = (
   members: readonly InstanceState[],
   { rootsOf }: Context,
 ): InstanceState | undefined => {
-  const cause = mostCommon(
+  const cause = mostCommonCause(
     members.map((member) => rootsOf(member)[0]),
     members[0]?.service ?? '',
   );
@@ -125,10 +125,10 @@ const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, unmet, no
 
 /** Another member of the service, if the instance only reports that a peer fails. */
 const failingPeer: LeadFinder<InstanceState> = (instance, context) => {
-  const peers = suffersForPeer(instance) ? membersOf(context.cluster, instance.service) : [];
+  const peers = isCausedByPeer(instance) ? membersOf(context.cluster, instance.service) : [];
   return leadsTo(
     typicalMember(
-      peers.filter((one) => !suffersForPeer(one) && isFailingOrUnreachable(one, context.cluster)),
+      peers.filter((one) => !isCausedByPeer(one) && isFailingOrUnreachable(one, context.cluster)),
       context,
     ),
   );
@@ -137,15 +137,15 @@ const failingPeer: LeadFinder<InstanceState> = (instance, context) => {
 /** The service as a whole, if the instance fails only because too few members can vote. */
 const missingQuorum: LeadFinder<InstanceState> = (instance, { cluster, culpritsIn, causesBySubject }) => {
   const service = cluster.services.get(instance.service);
-  if (service?.quorum === undefined || !lacksPartners(instance, service.quorum, cluster)) return [];
+  if (service?.quorum === undefined || !hasTooFewPeers(instance, service.quorum, cluster)) return [];
   const culprits = culpritsIn(service.name);
   if (culprits.length > 0 && !culprits.includes(instance)) return leadsTo(service);
-  return service.quorum.standing === 'forming' ? leadsTo(causesBySubject.get(service.name)?.[0]) : [];
+  return service.quorum.status === 'forming' ? leadsTo(causesBySubject.get(service.name)?.[0]) : [];
 };
 
 /** A network fault that hinders the outgoing connections of the instance's node. */
 const networkOfNode: LeadFinder<InstanceState> = (instance, { causes }) =>
-  mayLackPartner(instance)
+  mayHaveUnreachablePartner(instance)
     ? leadsTo(causes.find(({ disconnects }) => disconnects?.includes(instance.node)))
     : [];
 
@@ -156,7 +156,7 @@ const diskOfDependency: LeadFinder<InstanceState> = (
 ) => {
   // The disk of another service neither kills nor stops a unit.
   if (verdict !== 'degraded' && !(unit && exitedWithError(unit))) return [];
-  const [dependency] = hardClosure(cluster.topology, service).flatMap((name) => {
+  const [dependency] = allHardDependencies(cluster.topology, service).flatMap((name) => {
     const affectedMembers = (suspectsByService.get(name) ?? []).filter(runsOnFaultyDisk);
     const isEverywhere = affectedMembers.length === membersOf(cluster, name).length;
     return affectedMembers.filter((one) => one.node === node || one.raft === 'leader' || isEverywhere);
@@ -208,7 +208,7 @@ const leadsToNearestService = (dependencies: ReturnType<typeof suspectDependenci
 const mayBeHurtByDependency = (instance: InstanceState, cluster: ClusterHealth): boolean =>
   instance.verdict === 'ok'
     ? waitStates(cluster).has(instance)
-    : mayLackPartner(instance) || failingFronts(instance).length > 0;
+    : mayHaveUnreachablePartner(instance) || failingFronts(instance).length > 0;
 
 /** The errors that explain a failure of the instance, from its own log, its peers' and then its dependencies'. */
 const relatedErrors = (instance: InstanceState, { cluster }: Context): readonly NodeError[] => {
@@ -255,7 +255,7 @@ const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
     if (!isServing(service)) return !isGuess || !hasOtherReason;
     return (
       !hasOtherReason &&
-      service?.quorum?.standing !== 'held' &&
+      service?.quorum?.status !== 'held' &&
       !maintenanceFor(cluster, instanceSubject(dependency))
     );
   };
@@ -282,7 +282,7 @@ const serviceInLog: LeadFinder<InstanceState> = (instance, context) => {
         members.filter((one) => isFailingOrUnreachable(one, cluster)).slice(0, MAX_COMPARED),
       )
       .filter((one) => ![error.name, instance.service].includes(one.service))
-      .filter(({ unit }) => !(unit && isRecurring(unit)))
+      .filter(({ unit }) => !(unit && isTriggeredOneshot(unit)))
       .find(
         (one) =>
           namesInstance(error, one, cluster) &&
@@ -302,7 +302,7 @@ const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
     return [];
   if (detectionAt(error.instance, context)) return error.instance === instance ? [] : leadsTo(error.instance);
   return leadsTo(
-    causes.find(({ detector, services }) => detector.isQuotation && services?.includes(error.name)),
+    causes.find(({ detector, services }) => detector.onlyQuotesLog && services?.includes(error.name)),
   );
 };
 
@@ -310,12 +310,12 @@ const errorInLog: LeadFinder<InstanceState> = (instance, context) => {
 const failingMembers: LeadFinder<Detected> = ({ subjects: [subject] }, { cluster, culpritsIn }) => {
   const service = subject?.kind === 'service' ? cluster.services.get(subject.service) : undefined;
   if (service === undefined) return [];
-  const { name, verdict, quorum, lacks } = service;
-  const isGroupLost = quorum !== undefined && (verdict === 'down' || quorum.standing === 'lost');
+  const { name, verdict, quorum, missingDependency } = service;
+  const isGroupLost = quorum !== undefined && (verdict === 'down' || quorum.status === 'lost');
   if (isGroupLost && culpritsIn(name).length > 0) return leadsTo(...culpritsIn(name));
   const members = membersOf(cluster, name);
   // A group can fail although each of its members is healthy and it lacks nothing that it needs.
-  if (lacks === undefined && !members.some((one) => isFailingOrUnreachable(one, cluster)))
+  if (missingDependency === undefined && !members.some((one) => isFailingOrUnreachable(one, cluster)))
     return leadsTo(service);
   return leadsTo(...members.filter((one) => needsCause(one, cluster)));
 };
@@ -346,7 +346,10 @@ const INSTANCE_RULES: RuleTable<InstanceState> = [
 
 const SERVICE_RULES: RuleTable<ServiceState> = [
   ['same-group', ({ name }, context) => leadsTo(typicalMember(context.culpritsIn(name), context))],
-  ['dependency', ({ lacks = '' }, { cluster }) => leadsTo(cluster.services.get(lacks))],
+  [
+    'dependency',
+    ({ missingDependency = '' }, { cluster }) => leadsTo(cluster.services.get(missingDependency)),
+  ],
   ['direct', ({ name }, { causesBySubject }) => leadsTo(causesBySubject.get(name)?.[0])],
 ];
 

@@ -4,13 +4,13 @@
  */
 
 import type { NodeName } from '../../model/inventory.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 
 /** The group size that each member reports. */
 export type Sizes = ReadonlyMap<NodeName, number>;
 
 /** At most this many different sizes are listed. */
-export const SIZES_SHOWN = 3;
+export const MAX_LISTED_SIZES = 3;
 
 /** "two leaders", "3 primaries". */
 export const leadersLabel = ({ length }: readonly NodeName[], arePrimaries = false): string =>
@@ -31,7 +31,8 @@ export const concurrentLeadersSentence = (
 export const distinctSizes = (sizes: Iterable<number>): readonly number[] =>
   [...new Set(sizes)].sort((a, b) => b - a);
 
-const sizeList = (sizes: readonly number[]): string => sentenceList(sizes.slice(0, SIZES_SHOWN).map(String));
+const sizeList = (sizes: readonly number[]): string =>
+  sentenceList(sizes.slice(0, MAX_LISTED_SIZES).map(String));
 
 /** The group size that `nodes` report, and the one that the other members report: "says 4 members, most say 5". */
 export const sizeText = (nodes: readonly NodeName[], sizes: Sizes): string => {

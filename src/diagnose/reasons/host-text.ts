@@ -13,7 +13,7 @@ export const HANG_REMEDY =
 const clockText = (ms: number): string => `${formatAge(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}`;
 
 /** Describes a node's clock offset in ms: "12 s ahead of this host"; empty below one second. */
-export const clockHereText = (ms: number): string =>
+export const clockOffsetFromConsoleText = (ms: number): string =>
   Math.abs(ms) < 1000 ? '' : `${clockText(ms)}${ms > 0 ? ' of' : ''} this host`;
 
 const DISK_TEXTS = { full: 'is full', 'no-inodes': 'has no inodes left', 'read-only': 'is read-only' };
@@ -36,6 +36,7 @@ export const hostFaultText = (fault: HostFault): string => {
 export const SLOW_LINK = 'link from this host: slow or filtered';
 
 /** Replaces the impact on users when this host cannot observe it. */
-export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
+export const UNOBSERVABLE_IMPACT_TEXT =
+  'If it works for others, the fault is between this host and the nodes.';
 
 export const filteredText = (port: number): string => `port ${port} is filtered by a firewall`;

@@ -23,4 +23,5 @@ export type ReasonRow<R> = {
 export type ReasonRows<R extends Reason> = { readonly [One in R as One['kind']]: ReasonRow<One> };
 
 /** Joins the non-empty parts with commas. */
-export const joined = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(', ');
+export const joinWithCommas = (...parts: readonly (string | undefined)[]): string =>
+  parts.filter(Boolean).join(', ');

@@ -33,7 +33,7 @@ export const sshFailureText = ({ kind, isGoingDown, atJump }: SshFailure): strin
   `${isGoingDown ? 'it is about to shut down' : TEXTS[kind]}${atJump ? ' at the jump host' : ''}`;
 
 export const sshFailures = (nodes: readonly NodeState[]) =>
-  nodes.flatMap(({ name, link }) => {
-    const failure = sshFailureOf(link);
+  nodes.flatMap(({ name, connection }) => {
+    const failure = sshFailureOf(connection);
     return failure === undefined ? [] : [{ name, failure }];
   });

@@ -4,11 +4,11 @@
  * in one of the imported tables.
  */
 import type { InstanceState } from '../../model/cluster.ts';
-import type { OurSideFault, Reason } from '../../model/reason.ts';
-import { CHECK_ROWS } from './checks.ts';
+import type { LocalFaultKind, Reason } from '../../model/reason.ts';
+import { CHECK_ROWS } from './check-reasons.ts';
+import { INSTANCE_ROWS } from './instance-reasons.ts';
 import type { ReasonFormat, ReasonRow } from './row.ts';
-import { INSTANCE_ROWS } from './services.ts';
-import { UNIT_ROWS } from './units.ts';
+import { UNIT_ROWS } from './unit-reasons.ts';
 
 const ROWS = { ...CHECK_ROWS, ...UNIT_ROWS, ...INSTANCE_ROWS };
 
@@ -39,7 +39,7 @@ export const soleCheckReason = (reason: Reason | undefined): Reason | undefined 
   reason?.kind === 'checks' && reason.checks === 1 ? (reason.first?.because ?? reason) : reason;
 
 /** The fault on this host that keeps an instance from being checked; usually undefined. */
-export const ourSideFaultOf = (reason: Reason | undefined): OurSideFault | undefined =>
+export const localFaultOfReason = (reason: Reason | undefined): LocalFaultKind | undefined =>
   reason?.kind === 'this-end' ? reason.fault : undefined;
 
 const withoutCounters = (reason: Reason | undefined, isDown: boolean): Reason | undefined => {

@@ -6,8 +6,8 @@
 
 import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
 import type { UnitEnd, UnitMemory } from '../../model/observation.ts';
-import { formatSize } from '../../model/text/durations.ts';
-import { joined } from './row.ts';
+import { formatSize } from '../../model/text/quantities.ts';
+import { joinWithCommas } from './row.ts';
 
 /** "killed at its memory limit of 64 MiB", "killed for lack of memory, it used 40 MiB, limit 64 MiB" */
 const killedText = (memory: UnitMemory | undefined): string => {
@@ -18,7 +18,11 @@ const killedText = (memory: UnitMemory | undefined): string => {
   }
   const { peak, limit } = memory ?? {};
   const used = peak === undefined ? '' : `it used ${formatSize(peak)}`;
-  return joined('killed for lack of memory', used, limit === undefined ? '' : `limit ${formatSize(limit)}`);
+  return joinWithCommas(
+    'killed for lack of memory',
+    used,
+    limit === undefined ? '' : `limit ${formatSize(limit)}`,
+  );
 };
 
 /** "498 MiB used", "limit 512 MiB", "limit of shop.slice 1 GiB, 900 MiB used" */
@@ -99,7 +103,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
       return killedText(unit.memory);
     case 'start-limit-hit':
       // From systemd 262 on this replaces the result of the last run.
-      return joined(processText(unit), 'start limit hit');
+      return joinWithCommas(processText(unit), 'start limit hit');
     case 'protocol':
       return PROTOCOL_TEXTS[unit.type ?? ''] ?? 'never reported ready';
     case 'resources':

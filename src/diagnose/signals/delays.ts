@@ -2,19 +2,19 @@
 
 import { isMuchSlower } from '../../logs/request-durations.ts';
 import type { CheckFacts, ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, isLinkUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
-import { groupsOf } from '../../model/pick.ts';
+import { instanceAt, isSshUp, oncePerCluster, suspectInstances } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import { showsOwnFault } from '../health/blocked.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { showsDirectFault } from '../health/blocked.ts';
 import { DEFAULT_SLOW_MS, slowLimitMs } from '../health/check-verdict.ts';
 import { dependencyPaths } from './dependencies.ts';
-import { doorStates, instancesBehind } from './entry-points.ts';
+import { entryPointStates, instancesBehind } from './entry-points.ts';
 import { failingRequests, isTimeout, trafficByService, trafficText } from './requests.ts';
 
 /** A sign of slowness at one instance. */
@@ -43,7 +43,7 @@ export const withInstances = <Fact, Entry extends { readonly unit: UnitName }>(
   entriesOf: (fact: Fact) => readonly Entry[] | undefined,
 ): readonly (Entry & { readonly instance: InstanceState })[] =>
   [...cluster.nodes.keys()].flatMap((node) => {
-    const fact = isLinkUp(cluster, node) ? facts.get(node) : undefined;
+    const fact = isSshUp(cluster, node) ? facts.get(node) : undefined;
     return ((fact && entriesOf(fact)) ?? []).flatMap((entry) => {
       const instance = instanceOfUnit(cluster, node, entry.unit);
       return instance && isUp(instance.unit) && instance.verdict !== 'starting' ? { ...entry, instance } : [];
@@ -118,7 +118,7 @@ const requestDelays = (cluster: ClusterHealth): readonly Delay[] =>
   );
 
 const entryPointDelays = (cluster: ClusterHealth): readonly Delay[] =>
-  doorStates(cluster)
+  entryPointStates(cluster)
     .filter(({ state, reason }) => state === 'fails' || indicatesSlowness(reason))
     .flatMap((entryPoint) =>
       instancesBehind(entryPoint, cluster).map((instance) => ({
@@ -235,5 +235,5 @@ const SOURCES = [
 
 /** All signs of slowness, except at instances whose unit, process or disk shows a fault. Usually empty. */
 export const delaysOf = oncePerCluster((cluster): readonly Delay[] =>
-  SOURCES.flatMap((source) => source(cluster)).filter(({ instance }) => !showsOwnFault(instance)),
+  SOURCES.flatMap((source) => source(cluster)).filter(({ instance }) => !showsDirectFault(instance)),
 );

@@ -7,18 +7,18 @@
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Verdict } from '../../model/cluster-schema.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
-import { doorTarget } from '../../model/inventory.ts';
+import { entryPointTarget } from '../../model/inventory.ts';
 import { instanceAt, isStandby, membersOf, oncePerCluster } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { allDependencies, mainServices, portsOf } from '../../model/topology/graph.ts';
-import type { Door } from '../../model/topology-schema.ts';
-import { judgeCheck } from '../health/check-verdict.ts';
+import type { EntryPoint } from '../../model/topology-schema.ts';
+import { evaluateCheck } from '../health/check-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 
-const evaluateEntryPoint = (entryPoint: Door, { facts, options, atMs }: ClusterHealth) => {
-  const { id } = doorTarget(entryPoint);
+const evaluateEntryPoint = (entryPoint: EntryPoint, { facts, options, atMs }: ClusterHealth) => {
+  const { id } = entryPointTarget(entryPoint);
   const check = facts.checks.get(id);
-  const { verdict, reason } = judgeCheck(id, entryPoint.title, check, options, atMs).state;
+  const { verdict, reason } = evaluateCheck(id, entryPoint.title, check, options, atMs).state;
   const isUnchecked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
   const checkedState = verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
   const state = isUnchecked ? 'unknown' : checkedState;
@@ -27,10 +27,10 @@ const evaluateEntryPoint = (entryPoint: Door, { facts, options, atMs }: ClusterH
   return { ...entryPoint, state, reason, changed, hasWorked: lastOk !== undefined } as const;
 };
 
-export type DoorState = ReturnType<typeof evaluateEntryPoint>;
+export type EntryPointState = ReturnType<typeof evaluateEntryPoint>;
 
 /** The port of an instance that is stopped, starting or in maintenance is expected to be closed. */
-const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
+const shouldBeOpen = ({ holder }: EntryPoint, cluster: ClusterHealth): boolean => {
   if (holder === undefined || holder.moves) return true;
   const instance = instanceAt(cluster, { service: '', ...holder });
   const subject = instance ? instanceSubject(instance) : nodeSubject(holder.node);
@@ -42,55 +42,55 @@ const shouldBeOpen = ({ holder }: Door, cluster: ClusterHealth): boolean => {
  * The best state among the entry points of each title. Empty if no node responds, because this host may then be at
  * fault.
  */
-export const doorStates = oncePerCluster((cluster): readonly DoorState[] => {
+export const entryPointStates = oncePerCluster((cluster): readonly EntryPointState[] => {
   const { topology, nodes } = cluster;
   if ([...nodes.values()].every(({ reachable }) => !reachable)) return [];
-  const expectedOpen = topology.doors?.filter((entryPoint) => shouldBeOpen(entryPoint, cluster)) ?? [];
+  const expectedOpen = topology.entryPoints?.filter((entryPoint) => shouldBeOpen(entryPoint, cluster)) ?? [];
   return [...Map.groupBy(expectedOpen, ({ title }) => title).values()].flatMap((entryPoints) => {
     const states = entryPoints.map((entryPoint) => evaluateEntryPoint(entryPoint, cluster));
-    const firstInState = (wanted: DoorState['state']) => states.find(({ state }) => state === wanted);
+    const firstInState = (wanted: EntryPointState['state']) => states.find(({ state }) => state === wanted);
     return firstInState('works') ?? firstInState('unknown') ?? firstInState('fails') ?? [];
   });
 });
 
 /** The operator has configured users' requests, and all of them succeed. */
 export const doRequestsWork = (cluster: ClusterHealth): boolean => {
-  const requests = doorStates(cluster).filter(({ holder }) => holder === undefined);
+  const requests = entryPointStates(cluster).filter(({ holder }) => holder === undefined);
   return requests.length > 0 && requests.every(({ state }) => state === 'works');
 };
 
-export const hasVerdict = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
+export const hasServiceWithVerdict = ({ services }: ClusterHealth, wanted: Verdict): boolean =>
   [...services.values()].some(({ verdict }) => verdict === wanted);
 
 /**
  * A discovered entry point is reported only while it fails and no service behind it is down, which would describe the
  * fault better.
  */
-export const reportedDoors = (cluster: ClusterHealth): readonly DoorState[] =>
-  doorStates(cluster)
+export const reportedEntryPoints = (cluster: ClusterHealth): readonly EntryPointState[] =>
+  entryPointStates(cluster)
     .filter(
       ({ holder, state, isMinor }) =>
         !holder || (state === 'fails' && !isMinor && !hasOutageBehind({ holder }, cluster)),
     )
     .toSorted((a, b) => a.state.localeCompare(b.state));
 
-export const doorText = ({ title, state, reason, holder }: DoorState): string => {
+export const entryPointText = ({ title, state, reason, holder }: EntryPointState): string => {
   const subject = holder === undefined ? title : `Calls to ${title}`;
   if (state === 'works') return `${subject} ${reason?.kind === 'slow' ? 'are slow' : 'work'}.`;
   return `${subject} ${state === 'fails' ? 'fail' : 'are not known to work'}: ${reasonText(reason)}.`;
 };
 
 /** Describes the entry points: "Orders fail: 503 Service Unavailable. Logins work." Empty if none is reported. */
-export const requestsText = (cluster: ClusterHealth): string =>
-  reportedDoors(cluster).map(doorText).join(' ');
+export const entryPointsText = (cluster: ClusterHealth): string =>
+  reportedEntryPoints(cluster).map(entryPointText).join(' ');
 
 /**
  * Whether the service of a discovered entry point, or one that it needs, is down. A shared address may lead to any
  * service.
  */
-export const hasOutageBehind = ({ holder }: Pick<Door, 'holder'>, cluster: ClusterHealth): boolean =>
+export const hasOutageBehind = ({ holder }: Pick<EntryPoint, 'holder'>, cluster: ClusterHealth): boolean =>
   holder?.service === undefined || holder.moves
-    ? hasVerdict(cluster, 'down')
+    ? hasServiceWithVerdict(cluster, 'down')
     : [holder.service, ...allDependencies(cluster.topology, holder.service)].some(
         (name) => cluster.services.get(name)?.verdict === 'down',
       );
@@ -100,7 +100,7 @@ export const hasOutageBehind = ({ holder }: Pick<Door, 'holder'>, cluster: Clust
  * these are the instances of all services for which the topology states an impact on users.
  */
 export const instancesBehind = (
-  { holder, check }: Door,
+  { holder, check }: EntryPoint,
   cluster: ClusterHealth,
 ): readonly InstanceState[] => {
   const services = mainServices(cluster.topology);

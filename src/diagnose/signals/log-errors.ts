@@ -10,10 +10,10 @@ import {
   severityOf,
   statesReason,
 } from '../../logs/error-line.ts';
+import { ERROR, INFO } from '../../logs/log-types.ts';
 import { messageOf } from '../../logs/message.ts';
-import { ERROR, INFO } from '../../logs/model.ts';
 import { newLinesOn, newRecordsAt } from '../../logs/new-lines.ts';
-import { gaveUp } from '../../logs/runs.ts';
+import { endedByItself } from '../../logs/runs.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding, Subject } from '../../model/finding.ts';
@@ -22,17 +22,17 @@ import type { RepeatingError } from '../../model/log.ts';
 import {
   instanceAt,
   instancesAmong,
-  isLinkUp,
+  isSshUp,
   oncePerCluster,
   subjectUnit,
   unhealthySince,
 } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
-import { foreignUnits, serviceByName } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { otherAccountUnits, serviceByName } from '../../model/topology/graph.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology-schema.ts';
-import { elapsedOnNode, isUp, unitIn } from '../../model/unit.ts';
+import { elapsedOnNode, isUp, unitIn } from '../../model/unit-state.ts';
 import { backendsOf } from '../health/backends.ts';
 import { knownFailure } from '../steps/obstacles.ts';
 import { failingRequests, instanceTraffic } from './requests.ts';
@@ -87,14 +87,14 @@ const isReportedElsewhere = ({ instance, text }: NodeError, cluster: ClusterHeal
  */
 export const logErrorsOf = oncePerCluster((cluster): readonly NodeError[] => {
   const nodeErrors = [...cluster.facts.logErrors].flatMap(([node, { errors }]) =>
-    (isLinkUp(cluster, node) ? errors : []).flatMap((error) => {
+    (isSshUp(cluster, node) ? errors : []).flatMap((error) => {
       const service = serviceAt(cluster, node, error.unit);
       const name = service?.name ?? unitLabel(systemdName(error.unit));
       const instance = service && instanceAt(cluster, { service: name, node });
       const nodeError = { ...error, name, node, instance };
       const isRelevant = service
         ? !mayBeCausedByOurCheck(error, service)
-        : foreignUnits(cluster.topology, node).includes(error.unit);
+        : otherAccountUnits(cluster.topology, node).includes(error.unit);
       if (isReportedElsewhere(nodeError, cluster)) return [];
       return isRelevant && !maintenanceFor(cluster, errorSubject(nodeError), LOG_ERRORS) ? nodeError : [];
     }),
@@ -130,7 +130,7 @@ export const isFromEarlierRun = (
 
 /** The backends of an instance that have an unusable server; undefined unless it is a balancer whose log is read. */
 export const loggedBackends = (cluster: ClusterHealth, { node, unit }: InstanceState) =>
-  isLinkUp(cluster, node) ? backendsOf(cluster.facts.backends.get(node), unit) : undefined;
+  isSshUp(cluster, node) ? backendsOf(cluster.facts.backends.get(node), unit) : undefined;
 
 export type LogReader = (
   subject: Subject,
@@ -156,7 +156,7 @@ export const readFailureLog: LogReader = (subject, cluster) => {
   if (unit === undefined || subject.kind === 'service') return {};
   const { lines, isCompared } = newLinesOn(cluster.facts, subject.node, unit.unit);
   const log = errorLine(unit, lines, isCompared);
-  if (!gaveUp(unit, lines)) return { log };
+  if (!endedByItself(unit, lines)) return { log };
   // The state of a full disk is more precise than "no space left on device".
   if (instancesAmong(cluster, [subject])[0]?.reason?.kind === 'host') return { log };
   const { hosts } = cluster.facts;

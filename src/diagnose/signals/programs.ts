@@ -2,7 +2,7 @@
 
 import type { ClusterHealth } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { programLabel } from '../health/inside.ts';
+import { programLabel } from '../health/internal-faults.ts';
 
 /** A program that was stopped longer ago has probably been removed, which its manager does not log. */
 const STOPPED_MAX_AGE_MS = 3_600_000;
@@ -10,7 +10,7 @@ const STOPPED_MAX_AGE_MS = 3_600_000;
 /** The programs, such as containers, of each node whose ssh connection is up. */
 export const programsByNode = ({ facts }: ClusterHealth) =>
   [...facts.programs].filter(
-    ([node, programs]) => programs.length > 0 && facts.links.get(node)?.state === 'up',
+    ([node, programs]) => programs.length > 0 && facts.connections.get(node)?.state === 'up',
   );
 
 /** Returns one line per recently stopped program, newest first. A stop may be intended, so it is not a fault. */

@@ -2,11 +2,13 @@
 
 import { isMuchSlower } from '../../logs/request-durations.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
-import { instanceAt, isLinkUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
-import { formatClock, formatLatency, formatRate, formatShare, plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { instanceAt, isSshUp, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import { formatClock, formatLatency } from '../../model/text/durations.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { allDependencies, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { RequestFailure, UnitTraffic } from '../../model/traffic.ts';
 
@@ -25,7 +27,7 @@ type InstanceTraffic = UnitTraffic & { readonly instance: InstanceState };
 /** The traffic of each instance that logs requests, on the nodes that can be read. */
 export const instanceTraffic = oncePerCluster((cluster): readonly InstanceTraffic[] =>
   [...cluster.nodes.keys()].flatMap((node) =>
-    ((isLinkUp(cluster, node) && cluster.facts.traffic.get(node)) || []).flatMap((traffic) => {
+    ((isSshUp(cluster, node) && cluster.facts.traffic.get(node)) || []).flatMap((traffic) => {
       const service = serviceAt(cluster, node, traffic.unit)?.name ?? '';
       const instance = instanceAt(cluster, { service, node });
       return instance ? { ...traffic, instance } : [];
@@ -60,13 +62,13 @@ const worksSomewhere = (path: string, members: readonly UnitTraffic[]): boolean 
 
 /** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
 const isOutage = (
-  { standing, path, outcome }: RequestFailure,
+  { novelty, path, outcome }: RequestFailure,
   traffic: UnitTraffic,
   members: readonly UnitTraffic[],
 ): boolean => {
-  if (standing === 'suspected' || standing === 'extra') return false;
+  if (novelty === 'suspected' || novelty === 'extra') return false;
   const minShare = outcome === 'abandoned' ? ABANDONED_OUTAGE_SHARE : OUTAGE_SHARE;
-  if (standing === 'new' || (standing === 'always' && traffic.failedShare >= minShare)) return true;
+  if (novelty === 'new' || (novelty === 'always' && traffic.failedShare >= minShare)) return true;
   return worksSomewhere(
     path,
     members.filter((other) => other !== traffic),
@@ -153,7 +155,7 @@ export const failingRequestsText = (failing: FailingRequests, cluster: ClusterHe
   const { service, share, sinceMs, failures } = failing;
   const sinceText = formatClock(sinceMs, cluster.options.timeZone ?? 0).slice(0, 'HH:MM'.length);
   const nodes = [...new Set(failures.map(({ instance }) => instance.node))];
-  const location = `${serviceTitle(cluster.topology, service)} on ${onNodes(nodes, cluster.nodes.size)}`;
+  const location = `${serviceTitle(cluster.topology, service)} on ${nodesPhrase(nodes, cluster.nodes.size)}`;
   const shareText = `${formatShare(share)} of requests ${isOnlySlow(failing) ? 'are slow' : 'fail'}`;
   const earlierNote = failures.some(({ mayBeOlder }) => mayBeOlder) ? ' or earlier' : '';
   return `${shareText} since ${sinceText}${earlierNote}: ${failuresText(failures)}${durationText(failing, cluster)} (${location})`;

@@ -6,17 +6,18 @@
 
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
+import type { Group } from '../../model/collections.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf, oncePerCluster } from '../../model/lookup.ts';
-import type { Group } from '../../model/pick.ts';
-import { groupsOf } from '../../model/pick.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
-import { formatLatency, plural } from '../../model/text/durations.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { allDependencies, dependenciesOf, portsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { PeerWait } from '../../model/traffic.ts';
 import { isLoopbackAddress } from '../../model/traffic.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { type Delay, delaysOf, hasBaseline, instanceOfUnit, withInstances } from './delays.ts';
 
 /** One instance waits for another. `to` is undefined for a peer that is not watched. */
@@ -135,7 +136,7 @@ export const waitStates = oncePerCluster((cluster): ReadonlyMap<InstanceState, W
 });
 
 /** The hops by the instance that they wait for. The key `undefined` holds those to peers that are not watched. */
-export const waitsFor = oncePerCluster((cluster) =>
+export const hopsByAwaitedInstance = oncePerCluster((cluster) =>
   Map.groupBy(
     [...waitStates(cluster).values()].flatMap(({ hops }) => hops),
     ({ to }) => to,
@@ -176,7 +177,7 @@ export const suspectUnitsOn = (cluster: ClusterHealth, node: NodeName): readonly
 export const DNS_PORT = 53;
 
 /** "PostgreSQL on node03", "api.example (192.0.2.7:443)". */
-export const awaitedText = ({ to, wait: { host, port, name } }: Hop, cluster: ClusterHealth): string => {
+export const awaitedPeerText = ({ to, wait: { host, port, name } }: Hop, cluster: ClusterHealth): string => {
   if (to === undefined && port === DNS_PORT) return `the DNS server ${host}`;
   if (to === undefined)
     return name === undefined ? hostPort(host, port) : `${name} (${hostPort(host, port)})`;
@@ -192,5 +193,5 @@ export const hopsText = (hops: Group<Hop>, cluster: ClusterHealth): string => {
   const verb = hops[0].wait.isConnecting
     ? 'cannot be established to'
     : `${count === 1 ? 'waits' : 'wait'}${duration} for`;
-  return `${plural(count, 'connection')} ${verb} ${awaitedText(hops[0], cluster)}`;
+  return `${plural(count, 'connection')} ${verb} ${awaitedPeerText(hops[0], cluster)}`;
 };

@@ -9,12 +9,12 @@ import { targetName } from '../../model/actions/action-name.ts';
 import type { Blocker, Cluster, InstanceState, ServiceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
-import { ourSideFaultOf, reasonText } from '../reasons/text.ts';
-import { diskObstacle, missingUnit, obstacleOn } from './obstacles.ts';
+import { localFaultOfReason, reasonText } from '../reasons/text.ts';
+import { diskObstacle, failedRequirementObstacle, obstacleOn } from './obstacles.ts';
 import { READ_LOG } from './proposal.ts';
 
 const downMembers = (cluster: Cluster, service: ServiceName): readonly InstanceState[] =>
@@ -35,7 +35,7 @@ const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
 };
 
 /** The reason that is displayed for restarting the `loneLeader`. */
-export const LONE_LEADER = 'this leader has the smallest group';
+export const LONE_LEADER_REASON = 'this leader has the smallest group';
 
 /** The manual step for a service with several leaders. Without an election, only a person can choose between them. */
 export const splitRemedy = (service: Pick<ServiceState, 'quorum' | 'primaries'>): string => {
@@ -46,7 +46,7 @@ export const splitRemedy = (service: Pick<ServiceState, 'quorum' | 'primaries'>)
 };
 
 /** The reason that is displayed for taking that step before any restart. */
-export const CUT_FIRST = 'changes on one side may be lost';
+export const PARTITION_FIRST_REASON = 'changes on one side may be lost';
 
 /**
  * Of the members that claim to lead, returns the one that reports the smallest group: the others have left it. Returns
@@ -72,15 +72,15 @@ const restartFirst = (service: ServiceName, node: NodeName | undefined, reason: 
   restartTarget: node === undefined ? undefined : instanceId(service, node),
 });
 
-const fixFirst = ({ first, why }: Obstacle): Suggestion => ({
-  text: `${first === READ_LOG ? 'read its log' : first} first: ${why}`,
+const fixFirst = ({ remedy, why }: Obstacle): Suggestion => ({
+  text: `${remedy === READ_LOG ? 'read its log' : remedy} first: ${why}`,
 });
 
 /** The first failed requirement, such as a mount, of a stopped unit that the plan would start. */
 const failedRequirement = ({ target, units, starts }: Plan, cluster: Cluster) =>
   [...cluster.instances.values()].flatMap(({ node, unit, reason }) =>
     node === target.node && reason?.kind === 'stopped' && unit && [...units, ...starts].includes(unit.unit)
-      ? (missingUnit(cluster.facts, node, unit.unit) ?? [])
+      ? (failedRequirementObstacle(cluster.facts, node, unit.unit) ?? [])
       : [],
   )[0];
 
@@ -93,8 +93,9 @@ const repairBeforeRestart = (target: Target, plan: Plan, cluster: Cluster): Sugg
     return { text: `put a new certificate on ${target.node} first: a restart alone does not help` };
   }
   const group = cluster.services.get(target.service) ?? {};
-  if (concurrentLeadersOf(group).length > 0) return { text: `${splitRemedy(group)} first: ${CUT_FIRST}` };
-  if (instance?.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined) {
+  if (concurrentLeadersOf(group).length > 0)
+    return { text: `${splitRemedy(group)} first: ${PARTITION_FIRST_REASON}` };
+  if (instance?.verdict === 'unknown' && localFaultOfReason(instance.reason) !== undefined) {
     return {
       text: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,
     };
@@ -105,7 +106,7 @@ const repairBeforeRestart = (target: Target, plan: Plan, cluster: Cluster): Sugg
 
 /** Suggests repairing the dependency without which the instance cannot work. */
 const dependencyFirst = (target: Target, cluster: Cluster): Suggestion | undefined => {
-  const missingDependency = cluster.services.get(target.service)?.lacks;
+  const missingDependency = cluster.services.get(target.service)?.missingDependency;
   if (missingDependency !== undefined) {
     const [down] = downMembers(cluster, missingDependency);
     return down === undefined
@@ -146,13 +147,14 @@ const findSafer = (plan: Plan, cluster: Cluster): Suggestion | undefined => {
 };
 
 /** The suggestion as one line; undefined when nothing is safer than the plan. */
-export const saferThan = (plan: Plan, cluster: Cluster): string | undefined => findSafer(plan, cluster)?.text;
+export const saferActionText = (plan: Plan, cluster: Cluster): string | undefined =>
+  findSafer(plan, cluster)?.text;
 
 /**
- * `saferThan` for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
+ * `saferActionText` for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
  * rollout orders them.
  */
-export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
+export const saferRolloutText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const ids = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));
   return plans
     .flatMap((plan) => findSafer(plan, cluster) ?? [])

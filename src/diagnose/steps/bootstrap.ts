@@ -11,8 +11,8 @@ import { logLinesOn, membersOf } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import { atService, type Proposal } from './proposal.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { type Proposal, servicePosition } from './proposal.ts';
 
 /** Only the last run that has logged anything counts, because the server may have left its group since an older one. */
 const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: RegExp): boolean => {
@@ -80,25 +80,26 @@ const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] =>
   );
   const [first] = members;
   if (cause === undefined || first === undefined) return [];
-  const position = atService(cluster.topology.services.indexOf(service));
+  const position = servicePosition(cluster.topology.services.indexOf(service));
   return (service.bootstrap?.steps ?? []).map((step, index, steps) => ({
     id: `bootstrap ${service.name} ${index + 1}`,
     cause: cause.id,
-    about: instanceSubject(first),
-    words: step.do,
+    manualTarget: instanceSubject(first),
+    message: step.do,
     why: step.how,
     lastResort: false,
     nodes: members.map(({ node }) => node),
     ...(index === steps.length - 1
-      ? { position, brings: members }
-      : { position: { ...position, phase: 'prepare' }, brings: [] }),
+      ? { position, restoredInstances: members }
+      : { position: { ...position, phase: 'prepare' }, restoredInstances: [] }),
   }));
 };
 
 /** Whether the procedure replaces the step. The removal of a known obstacle, such as a full disk, is still needed. */
 const isReplaced = (cluster: Cluster, { name }: Service, proposal: Proposal): boolean => {
   if (proposal.position.phase === 'prepare' && !proposal.isVague) return false;
-  if (proposal.brings.length > 0) return proposal.brings.every(({ service }) => service === name);
+  if (proposal.restoredInstances.length > 0)
+    return proposal.restoredInstances.every(({ service }) => service === name);
   const cause = cluster.causes.find(({ id }) => id === proposal.cause);
   return cause?.subjects.every((subject) => 'service' in subject && subject.service === name) === true;
 };

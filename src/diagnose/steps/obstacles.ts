@@ -7,20 +7,21 @@
 import { blamesPeer } from '../../logs/error-line.ts';
 import { finalError, knownError, type Obstacle, setupError } from '../../logs/known-errors.ts';
 import { type LogFacts, newLinesOn } from '../../logs/new-lines.ts';
-import { gaveUp, hasWorked, lastWords, workedMs } from '../../logs/runs.ts';
-import { targetWord } from '../../model/actions/action-name.ts';
+import { endedByItself, finalRecordsOf, hasWorked, workedMs } from '../../logs/runs.ts';
+import { targetShortName } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { Guess } from '../../model/finding.ts';
 import type { DiskFault, HostHistory } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { reachedLimit } from '../../model/memory-limit.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts';
-import { groupsOf } from '../../model/pick.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
   exitedWithError,
+  failedOnDependency,
   hasFailed,
   hasTimedOut,
   hitStartLimit,
@@ -28,15 +29,14 @@ import {
   isFailing,
   isIdle,
   isInactive,
-  isLooping,
-  lackedDependency,
+  isInRestartLoop,
   ranOutOfMemory,
   unitIn,
-} from '../../model/unit.ts';
+} from '../../model/unit-state.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { resultText } from '../reasons/unit-end.ts';
-import { before, instancesText, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
+import { instancesText, type Proposal, positionBefore, proposedUnit, READ_LOG } from './proposal.ts';
 
 /** After this many failed starts in a row systemd gives up by default (`StartLimitBurst=`). */
 const DEFAULT_START_LIMIT = 5;
@@ -67,7 +67,7 @@ const DISK_REMEDIES: Readonly<Record<DiskFault['kind'], (mount: string) => strin
 
 const obstacleOfDisk = (fault: DiskFault): Obstacle => ({
   why: hostFaultText(fault),
-  first: DISK_REMEDIES[fault.kind](fault.mount),
+  remedy: DISK_REMEDIES[fault.kind](fault.mount),
 });
 
 /** A clock error below this many ms is unlikely to make a certificate appear invalid. */
@@ -79,7 +79,7 @@ const wrongClock = (host: HostHistory, hosts: Iterable<HostHistory>): Obstacle |
   const [fault] = clockFaultsOf(host, commonClockMs(hosts, atMs), atMs);
   return fault === undefined || Math.abs(fault.ms) < MIN_CLOCK_ERROR_MS
     ? undefined
-    : { why: hostFaultText(fault), first: 'correct the clock of its node (timedatectl)' };
+    : { why: hostFaultText(fault), remedy: 'correct the clock of its node (timedatectl)' };
 };
 
 /**
@@ -93,15 +93,15 @@ export const knownFailure = (
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | Guess | undefined => {
   const { exitCode = 0, exitHow = CLD_EXITED } = unit.failedCommand ?? unit;
-  const lastLines = lastWords(unit, lines);
+  const lastLines = finalRecordsOf(unit, lines);
   const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === CLD_EXITED);
   // After the start, log lines may quote a client's input, so they are weaker evidence.
   const mayHaveServedClients = workedMs(unit) >= STARTUP_MS;
   const setupFailure = hasExited ? setupError(exitCode, mayHaveServedClients ? [] : lastLines) : undefined;
   if (setupFailure !== undefined) return setupFailure;
   const loggedError = knownError(lastLines, mayHaveServedClients);
-  if (loggedError?.ask === undefined || host === undefined) return loggedError;
-  if (loggedError.ask === 'clock') return wrongClock(host, hosts) ?? loggedError;
+  if (loggedError?.confirmWith === undefined || host === undefined) return loggedError;
+  if (loggedError.confirmWith === 'clock') return wrongClock(host, hosts) ?? loggedError;
   const [disk, ...otherDisks] = usedUpDisks(host.now);
   return disk === undefined || otherDisks.length > 0 ? loggedError : obstacleOfDisk(disk);
 };
@@ -110,11 +110,11 @@ export const knownFailure = (
 const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   unit.inactiveExitMs !== undefined &&
   unit.type !== 'oneshot' &&
-  (hasFailed(unit) || isLooping(unit)) &&
-  gaveUp(unit, lines) &&
+  (hasFailed(unit) || isInRestartLoop(unit)) &&
+  endedByItself(unit, lines) &&
   workedMs(unit) < STARTUP_MS &&
   // An error that blames another service does not count, because that service may be back by now.
-  !lastWords(unit, lines).some(blamesPeer);
+  !finalRecordsOf(unit, lines).some(blamesPeer);
 
 /** The obstacle that keeps a unit down; undefined when another start may help. */
 export const obstacleOf = (
@@ -123,26 +123,28 @@ export const obstacleOf = (
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | undefined => {
-  if (!isFailing(unit)) return isIdle(unit) ? finalError(lastWords(unit, lines)) : undefined;
+  if (!isFailing(unit)) return isIdle(unit) ? finalError(finalRecordsOf(unit, lines)) : undefined;
   if (ranOutOfMemory(unit)) {
-    return { why: `it was ${resultText(unit)}`, first: memoryRemedy(unit.memory) };
+    return { why: `it was ${resultText(unit)}`, remedy: memoryRemedy(unit.memory) };
   }
   const diagnosis = knownFailure(unit, lines, host, hosts);
   // An error that ended a long run may be gone after a restart, unless it is a full disk.
   const restartMayHelp =
-    hasFailed(unit) && workedMs(unit) >= STARTUP_MS && knownError(lastWords(unit, lines))?.ask !== 'disks';
-  // `hasFailed` is only systemd's state. `gaveUp` means that the program ended by itself and was not killed from
+    hasFailed(unit) &&
+    workedMs(unit) >= STARTUP_MS &&
+    knownError(finalRecordsOf(unit, lines))?.confirmWith !== 'disks';
+  // `hasFailed` is only systemd's state. `endedByItself` means that the program ended by itself and was not killed from
   // outside, so its log explains the failure.
-  if (diagnosis !== undefined && !restartMayHelp && (gaveUp(unit, lines) || hasTimedOut(unit)))
-    return 'maybe' in diagnosis ? { why: 'it has logged an error', first: READ_LOG } : diagnosis;
+  if (diagnosis !== undefined && !restartMayHelp && (endedByItself(unit, lines) || hasTimedOut(unit)))
+    return 'maybe' in diagnosis ? { why: 'it has logged an error', remedy: READ_LOG } : diagnosis;
   const { restarts = 0 } = unit;
   if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
-    return failsAtOnce(unit, lines) ? { why: 'its start fails at once', first: READ_LOG } : undefined;
+    return failsAtOnce(unit, lines) ? { why: 'its start fails at once', remedy: READ_LOG } : undefined;
   }
   const result = hitStartLimit(unit) ? '' : resultText(unit);
   return {
     why: `${restarts + 1} start attempts have failed${result === '' ? '' : `, ${result}`}`,
-    first: READ_LOG,
+    remedy: READ_LOG,
   };
 };
 
@@ -156,7 +158,7 @@ const DEPENDENCY_FAILED = /^Dependency failed for |failed with result 'dependenc
  * Why systemd did not even try to start a unit: something that it requires, such as the mount of its disk, did not
  * start. `systemctl show` reports such a unit as stopped, and every start of it ends in the same way.
  */
-export const missingUnit = (
+export const failedRequirementObstacle = (
   facts: Pick<ClusterFacts, 'units' | 'pushed' | 'hosts'>,
   node: NodeName,
   name: UnitName,
@@ -164,7 +166,7 @@ export const missingUnit = (
   const unit = unitIn(facts.units.get(node), name);
   const { logs, jobEnds } = facts.pushed.get(node) ?? {};
   const lastLine = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
-  const hasDependencyFailed = lackedDependency(jobEnds?.get(name)) || DEPENDENCY_FAILED.test(lastLine);
+  const hasDependencyFailed = failedOnDependency(jobEnds?.get(name)) || DEPENDENCY_FAILED.test(lastLine);
   if (!isInactive(unit) || !hasDependencyFailed) return undefined;
   // systemd does not say which one it was.
   const [failedMount, ...otherMounts] = (facts.hosts.get(node)?.now.failedUnits ?? []).filter((one) =>
@@ -173,11 +175,11 @@ export const missingUnit = (
   return failedMount === undefined || otherMounts.length > 0
     ? {
         why: 'a unit that it requires did not start',
-        first: 'start what it requires (systemctl list-dependencies)',
+        remedy: 'start what it requires (systemctl list-dependencies)',
       }
     : {
         why: `a requirement failed, and ${failedMount} is down`,
-        first: `repair ${failedMount} (systemctl status)`,
+        remedy: `repair ${failedMount} (systemctl status)`,
       };
 };
 
@@ -191,7 +193,7 @@ export const obstacleOn = (
   const { lines } = newLinesOn(facts, node, name);
   return (
     (unit && obstacleOf(unit, lines, facts.hosts.get(node), facts.hosts.values())) ??
-    missingUnit(facts, node, name)
+    failedRequirementObstacle(facts, node, name)
   );
 };
 
@@ -201,11 +203,11 @@ type BlockedRerun = { readonly rerun: Proposal; readonly obstacle: Obstacle; rea
 const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefined => {
   const [node = ''] = rerun.nodes;
   const unit = proposedUnit(cluster, rerun);
-  const reason = rerun.brings[0]?.reason;
+  const reason = rerun.restoredInstances[0]?.reason;
   // systemd restarts the unit after each crash, so one more start will not help.
   const crashLoop =
     reason?.kind === 'failed' && reason.state === 'crashing'
-      ? { why: 'it keeps crashing', first: READ_LOG }
+      ? { why: 'it keeps crashing', remedy: READ_LOG }
       : undefined;
   const obstacle =
     diskObstacle(reason) ??
@@ -221,24 +223,24 @@ const blockedRerun = (cluster: Cluster, rerun: Proposal): BlockedRerun | undefin
  */
 export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
   const blockedReruns = reruns.flatMap((rerun) => blockedRerun(cluster, rerun) ?? []);
-  const manualSteps = groupsOf(blockedReruns, ({ obstacle }) => obstacle.first).map((group) => {
+  const manualSteps = groupsOf(blockedReruns, ({ obstacle }) => obstacle.remedy).map((group) => {
     const [{ rerun, obstacle }] = group;
-    const remedy = obstacle.first;
+    const remedy = obstacle.remedy;
     const targets = group.flatMap((entry) => entry.rerun.action?.target ?? []);
     const targetsText = instancesText(
-      targets.map((target) => ({ service: targetWord(target), node: target.node })),
+      targets.map((target) => ({ service: targetShortName(target), node: target.node })),
     );
     return {
       id: `first ${rerun.id}`,
       cause: rerun.cause,
-      about: rerun.action?.target,
-      words: `${remedy}${remedy === READ_LOG ? '' : ':'} ${targetsText}`,
+      manualTarget: rerun.action?.target,
+      message: `${remedy}${remedy === READ_LOG ? '' : ':'} ${targetsText}`,
       why: obstacle.why,
       lastResort: false,
       isVague: remedy === READ_LOG,
       nodes: group.flatMap((entry) => entry.rerun.nodes),
-      position: before(group.map((entry) => entry.rerun)),
-      brings: group.flatMap((entry) => (entry.isRetrying ? entry.rerun.brings : [])),
+      position: positionBefore(group.map((entry) => entry.rerun)),
+      restoredInstances: group.flatMap((entry) => (entry.isRetrying ? entry.rerun.restoredInstances : [])),
     };
   });
   const automaticReruns = new Set(blockedReruns.flatMap((entry) => (entry.isRetrying ? [entry.rerun] : [])));

@@ -7,7 +7,7 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { elapsedOnNode, hasFailed, hasFailedToStart, isUp } from '../../model/unit.ts';
+import { elapsedOnNode, hasFailed, hasFailedToStart, isUp } from '../../model/unit-state.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import { obstacleOn } from './obstacles.ts';
 import { promotionHazard } from './promotion.ts';
@@ -24,15 +24,15 @@ const SIMULTANEOUS_MS = 5000;
 /** The last start of the step's unit that did not help, whoever tried it; undefined if there was none. */
 const lastFailedStart = (
   cluster: Cluster,
-  { action, about = action?.target }: Proposal,
+  { action, manualTarget = action?.target }: Proposal,
 ): FailedStart | undefined => {
-  const unit = about && subjectUnit(cluster, about);
-  const snapshot = about && cluster.facts.units.get(about.node);
-  if (about === undefined || unit === undefined || snapshot === undefined) return undefined;
+  const unit = manualTarget && subjectUnit(cluster, manualTarget);
+  const snapshot = manualTarget && cluster.facts.units.get(manualTarget.node);
+  if (manualTarget === undefined || unit === undefined || snapshot === undefined) return undefined;
   const { restarts = 0 } = unit;
   const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, cluster.atMs) ?? Infinity;
   if (isUp(unit) && !hasFailedToStart(unit)) return agoMs < RECENT_START_MS ? { agoMs, restarts } : undefined;
-  if (!hasFailedToStart(unit) && obstacleOn(cluster.facts, about.node, unit.unit) === undefined)
+  if (!hasFailedToStart(unit) && obstacleOn(cluster.facts, manualTarget.node, unit.unit) === undefined)
     return undefined;
   return { agoMs: hasFailed(unit) ? agoMs : 0, restarts };
 };
@@ -72,8 +72,9 @@ const computePenalties = (cluster: Cluster, proposals: readonly Proposal[]): Pen
     ),
     ({ node }): NodeName | undefined => node,
   );
-  const rate = ({ action, brings, nodes, position }: Proposal): number => {
-    if (action && brings.some((member) => promotionHazard(cluster, member))) return DATA_LOSS_PENALTY;
+  const rate = ({ action, restoredInstances, nodes, position }: Proposal): number => {
+    if (action && restoredInstances.some((member) => promotionHazard(cluster, member)))
+      return DATA_LOSS_PENALTY;
     const prerequisites = (failuresByNode.get(nodes[0]) ?? []).filter(
       ({ proposal }) => byPosition(proposal.position, position) <= 0,
     );
@@ -102,10 +103,10 @@ const quorumSteps = (
   const chosenNodes = new Set<NodeName>();
   const stepsByService = new Map<ServiceName, readonly Proposal[]>();
   for (const { quorum } of cluster.services.values()) {
-    if (quorum?.standing !== 'lost') continue;
+    if (quorum?.status !== 'lost') continue;
     const { service, needed, votes } = quorum;
     const members = proposals.flatMap((proposal) =>
-      proposal.brings
+      proposal.restoredInstances
         .filter((instance) => instance.service === service && addsVote(instance))
         .map(({ node, verdict }) => ({
           proposal,
@@ -178,7 +179,7 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
       steps.findLastIndex((one) => neededSteps.includes(one)),
     ]),
   );
-  return steps.map(({ position: _position, brings: _brings, ...step }, index) => ({
+  return steps.map(({ position: _position, restoredInstances: _brings, ...step }, index) => ({
     ...step,
     regains: [...stepsByQuorum.keys()].filter((service) => regainedAt.get(service) === index),
   }));

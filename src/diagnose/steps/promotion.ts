@@ -5,16 +5,16 @@
  * without a primary. It is undefined while the member reports no role. Pure.
  */
 
-import { ourTimeAt } from '../../facts/node-clock.ts';
+import { localTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { hasUnseenPeers, membersOf, passesChecks, unreadNodes } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import { lastRole } from '../health/judge-instance.ts';
-import { isAsync } from '../health/quorum.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { lastRole } from '../health/evaluate-instance.ts';
+import { replicatesAsynchronously } from '../health/quorum.ts';
 import { joinSafety } from './bootstrap.ts';
 
 /** A member's last answer may precede its stop by this many poll intervals, including their jitter. */
@@ -25,12 +25,12 @@ const unitTimeMs = (
   { facts }: Cluster,
   { node, unit }: InstanceState,
   event: 'activeEnterMs' | 'activeExitMs',
-): number | undefined => (unit?.[event] ? ourTimeAt(facts.clocks.get(node) ?? [], unit[event]) : undefined);
+): number | undefined => (unit?.[event] ? localTimeAt(facts.clocks.get(node) ?? [], unit[event]) : undefined);
 
 const mayBeRunning = ({ unit }: InstanceState): boolean => unit === undefined || isUp(unit);
 
 const lastResponseMs = ({ facts }: Cluster, { checks }: InstanceState): number =>
-  Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
+  Math.max(0, ...checks.map(({ id }) => facts.checks.get(id)?.lastResponse?.atMs ?? 0));
 
 /** The role in which a member that is silent now was last seen; undefined if it was never seen in one. */
 const lastRoleOf = ({ facts }: Cluster, { checks, fixedRole }: InstanceState): InstanceState['raft'] => {
@@ -45,7 +45,7 @@ const mayHaveLedSince = (cluster: Cluster, leader: InstanceState, member: Instan
   // A unit without this time has not run since its node booted, but may have run until then.
   const stoppedMs =
     unitTimeMs(cluster, member, 'activeExitMs') ??
-    ourTimeAt(cluster.facts.clocks.get(member.node) ?? [], 0) ??
+    localTimeAt(cluster.facts.clocks.get(member.node) ?? [], 0) ??
     Infinity;
   const observedMs = Math.max(lastResponseMs(cluster, leader), lastResponseMs(cluster, member));
   return stoppedMs > observedMs + UNSEEN_INTERVALS * cluster.options.intervalMs;
@@ -172,7 +172,7 @@ const wasDemotedAtRunTime = (cluster: Cluster, member: InstanceState): boolean =
 /** Decides whether the member's start can lose data of its own group. */
 const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   const service = serviceByName(cluster.topology, member.service);
-  if (service === undefined || !isAsync(service))
+  if (service === undefined || !replicatesAsynchronously(service))
     return safe('it belongs on this node, and is not known to replicate asynchronously');
   if (wasDemotedAtRunTime(cluster, member))
     return unproved(
@@ -230,7 +230,11 @@ export const promotionHazard = (cluster: Cluster, member: InstanceState): string
 /** Warns that a frozen primary has missed the election of its successor, and accepts writes until it learns of it. */
 export const thawHazard = (cluster: Cluster, member: InstanceState): string | undefined => {
   const service = serviceByName(cluster.topology, member.service);
-  if (service?.quorum === undefined || !isAsync(service) || lastRoleOf(cluster, member) === 'follower')
+  if (
+    service?.quorum === undefined ||
+    !replicatesAsynchronously(service) ||
+    lastRoleOf(cluster, member) === 'follower'
+  )
     return undefined;
   const primary = membersOf(cluster, service.name).find((one) => one !== member && one.raft === 'leader');
   return (

@@ -16,13 +16,13 @@ import {
 } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, subjectUnitName } from '../../model/lookup.ts';
-import { plural } from '../../model/text/durations.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
-import { expectedMs, requiredBy, stepByName } from '../../model/topology/graph.ts';
-import { serviceAt, topologyAt } from '../../model/topology/same-unit.ts';
-import { unitsThere } from '../../model/topology/service-units.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { expectedStartupMs, requiredBy, stepByName } from '../../model/topology/graph.ts';
+import { expandUnitPatterns } from '../../model/topology/service-units.ts';
+import { serviceAt, topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { isUp, unitIn } from '../../model/unit.ts';
+import { isUp, unitIn } from '../../model/unit-state.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
@@ -33,7 +33,7 @@ export type NextStep = {
   /** The action that the console can run; absent if a person has to do it. */
   readonly action?: ActionRequest;
   /** The target of a manual step, so that the console can open its log. */
-  readonly about?: ActionTarget;
+  readonly manualTarget?: ActionTarget;
   /** The step is manual only because the console would refuse to run its action. */
   readonly isRefused?: true;
   /** The step is manual because this action has just failed. The action runs only if the operator asks for it. */
@@ -41,7 +41,7 @@ export type NextStep = {
   /** The step only says to read the log. */
   readonly isVague?: boolean;
   /** The instruction: "restart chainfire on node02", "renew the certificate of node02". */
-  readonly words: string;
+  readonly message: string;
   /** The reason for the step: "failed, exit 3". */
   readonly why: string;
   /** Not certain to help: to be tried when nothing else is left. */
@@ -71,21 +71,24 @@ type StartPosition = {
   readonly phase: (typeof PHASES)[number];
 };
 
-export const atService = (service: number): StartPosition => ({ service, depth: 0, phase: 'act' });
+export const servicePosition = (service: number): StartPosition => ({ service, depth: 0, phase: 'act' });
 
 /** Negative if `a` comes before `b`. */
 export const byPosition = (a: StartPosition, b: StartPosition): number =>
   a.service - b.service || a.depth - b.depth || PHASES.indexOf(a.phase) - PHASES.indexOf(b.phase);
 
-export const earliest = (positions: readonly StartPosition[]): StartPosition =>
-  positions.toSorted(byPosition)[0] ?? atService(Infinity);
+export const earliestPosition = (positions: readonly StartPosition[]): StartPosition =>
+  positions.toSorted(byPosition)[0] ?? servicePosition(Infinity);
 
 const latestPosition = (positions: readonly StartPosition[]): StartPosition =>
-  positions.toSorted(byPosition).at(-1) ?? atService(0);
+  positions.toSorted(byPosition).at(-1) ?? servicePosition(0);
 
 /** The position of a step that must come before all of `steps`. */
-export const before = (steps: readonly Proposal[], phase: 'undo' | 'prepare' = 'prepare'): StartPosition => ({
-  ...earliest(steps.map(({ position }) => position)),
+export const positionBefore = (
+  steps: readonly Proposal[],
+  phase: 'undo' | 'prepare' = 'prepare',
+): StartPosition => ({
+  ...earliestPosition(steps.map(({ position }) => position)),
   phase,
 });
 
@@ -93,7 +96,7 @@ export const before = (steps: readonly Proposal[], phase: 'undo' | 'prepare' = '
 export type Proposal = Omit<NextStep, 'regains'> & {
   readonly position: StartPosition;
   /** Instances that the step should bring back. */
-  readonly brings: readonly InstanceState[];
+  readonly restoredInstances: readonly InstanceState[];
 };
 
 /** The unit that the action is about; undefined for a whole node, and for steps that a person does. */
@@ -113,14 +116,14 @@ export const startPosition = (
   const { topology } = cluster;
   const service = serviceAt(cluster, node, unit);
   const owner = service ?? stepByName(topology, unit);
-  if (owner === undefined || visitedUnits.includes(unit)) return atService(0);
+  if (owner === undefined || visitedUnits.includes(unit)) return servicePosition(0);
   const afterPredecessors = [...new Set([...owner.requires, ...owner.after])]
     .filter((name) => service === undefined || stepByName(topology, name) !== undefined)
     .map((name) => startPosition(cluster, name, node, [...visitedUnits, unit]))
     .map((position) => ({ ...position, depth: position.depth + 1 }));
   const basePosition = service
-    ? atService(topology.services.indexOf(service))
-    : { ...atService(0), depth: 1 };
+    ? servicePosition(topology.services.indexOf(service))
+    : { ...servicePosition(0), depth: 1 };
   return latestPosition([basePosition, ...afterPredecessors]);
 };
 
@@ -137,7 +140,7 @@ export const actionStep = (
   const topology = topologyAt(cluster, node);
   const snapshot = cluster.facts.units.get(node);
   // systemd also restarts the running units that require this one.
-  const dependents = unitsThere(requiredBy(topology, unit), snapshot).filter((one) =>
+  const dependents = expandUnitPatterns(requiredBy(topology, unit), snapshot).filter((one) =>
     isUp(unitIn(snapshot, one)),
   );
   const restoredInstances = instancesAmong(cluster, [target]);
@@ -147,21 +150,21 @@ export const actionStep = (
     id: `${verb} ${targetName(target)}`,
     cause: cause.id,
     action: { verb, target },
-    words: `${displayedVerb({ verb, target })} ${verbs[verb].namesNothing ? 'for ' : ''}${targetPhrase(target)}`,
+    message: `${displayedVerb({ verb, target })} ${verbs[verb].takesNoUnits ? 'for ' : ''}${targetPhrase(target)}`,
     why:
       instanceReason === undefined || instanceReason.kind === cause.reason?.kind
         ? causeText(cause)
         : reasonText(instanceReason),
     lastResort: false,
     nodes: [node],
-    ...(verbs[verb].needsHealth && { expectedMs: expectedMs(topology, [unit, ...dependents]) }),
+    ...(verbs[verb].needsHealth && { expectedMs: expectedStartupMs(topology, [unit, ...dependents]) }),
     position: startPosition(cluster, unit, node),
-    brings: restoredInstances,
+    restoredInstances,
   };
 };
 
 /** A restart of each instance, as a last resort. */
-export const tryRestart = (
+export const lastResortRestarts = (
   cause: Finding,
   cluster: Cluster,
   instances: readonly InstanceState[],
@@ -184,15 +187,15 @@ export const manualStep = (
   return {
     id: `${cause.kind} ${cause.nodes.join(' ')} ${first}`,
     cause: cause.id,
-    words: instruction,
+    message: instruction,
     why: causeText(cause),
     lastResort: false,
     nodes: cause.nodes,
     // A step that brings nothing back comes last.
-    position: atService(
+    position: servicePosition(
       services.size === 0 ? Infinity : topology.services.findIndex(({ name }) => services.has(name)),
     ),
-    brings: restoredInstances,
+    restoredInstances,
   };
 };
 
@@ -220,7 +223,7 @@ export const instancesText = (instances: readonly Pick<InstanceState, 'service' 
 
 export const READ_LOG = 'read the log of';
 
-export const readLog = (instances: readonly InstanceState[]): string =>
+export const readLogAdvice = (instances: readonly InstanceState[]): string =>
   `${READ_LOG} ${instancesText(instances)}`;
 
 /** "start flaredb, iam on node02": what a bring-up starts. First-boot steps are named only if no service is. */

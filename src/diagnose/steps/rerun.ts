@@ -5,16 +5,20 @@ import { CLOUD_INIT_REMEDY, isCloudInit } from '../../model/cloud-init.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Finding, Subject } from '../../model/finding.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { unmetNow } from '../../model/unit.ts';
+import { unmetConditionOf } from '../../model/unit-state.ts';
 import { withObstacles } from './obstacles.ts';
 import type { Proposal } from './proposal.ts';
 import { actionStep, manualStepOn } from './proposal.ts';
 
 /** The step for a unit whose next start systemd would skip, too; undefined for other units. */
-export const meetCondition = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
+export const unmetConditionStep = (
+  cause: Finding,
+  cluster: Cluster,
+  subject: Subject,
+): Proposal | undefined => {
   if (subject.kind === 'service') return undefined;
   const unit = subjectUnit(cluster, subject);
-  const unmetCondition = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
+  const unmetCondition = unit && unmetConditionOf(unit, cluster.facts.conditions.get(subject.node));
   return unmetCondition === undefined
     ? undefined
     : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmetCondition}`);
@@ -33,7 +37,7 @@ export const rerunFailed = (cause: Finding, cluster: Cluster): readonly Proposal
     cause.subjects.flatMap(
       (subject) =>
         repeatCloudInit(cause, cluster, subject) ??
-        meetCondition(cause, cluster, subject) ??
+        unmetConditionStep(cause, cluster, subject) ??
         actionStep(cause, cluster, 'rerun', subject) ??
         [],
     ),

@@ -3,7 +3,7 @@
  * action: a unit that would not come back, a scheduled shutdown, or a start limit that is nearly reached. Pure.
  */
 
-import type { Plan, Skipped } from '../../model/action.ts';
+import type { Plan, SkippedUnit } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts, InstanceState } from '../../model/cluster.ts';
@@ -12,18 +12,23 @@ import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import type { StartLimit, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { instancesWith, serviceAt } from '../../model/topology/same-unit.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { instancesWithUnits, serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { skippedBy, unitIn } from '../../model/unit.ts';
+import { skippedBy, unitIn } from '../../model/unit-state.ts';
 import { failedStarts, predictedStartFailure } from '../health/next-start.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
-import { restartWarning } from '../reasons/units.ts';
+import { restartWarning } from '../reasons/unit-reasons.ts';
 
 /** Why a running unit would stay down after a restart; usually undefined. */
-export const staysDownFor = (cluster: Cluster, node: NodeName, unit: UnitName): Reason | undefined => {
+export const predictedRestartFailure = (
+  cluster: Cluster,
+  node: NodeName,
+  unit: UnitName,
+): Reason | undefined => {
   const service = serviceAt(cluster, node, unit);
   const members = service === undefined ? [] : membersOf(cluster, service.name);
   const instance = members.find((one) => one.node === node);
@@ -67,12 +72,12 @@ export const startWarning = (plans: readonly Plan[], cluster: Cluster): string |
     ({ verb, refusals }) => verbs[verb].needsHealth && refusals.length === 0,
   );
   if (startingPlans.length === 0) return undefined;
-  const unitWarnings = startingPlans.flatMap(({ target: { node }, units, takesAlong }) =>
-    [...units, ...takesAlong].flatMap((unit) => {
-      const [instance] = instancesWith(cluster, node, [unit]);
+  const unitWarnings = startingPlans.flatMap(({ target: { node }, units, propagatesTo }) =>
+    [...units, ...propagatesTo].flatMap((unit) => {
+      const [instance] = instancesWithUnits(cluster, node, [unit]);
       const unitFacts = unitIn(facts.units.get(node), unit);
       const warning =
-        reasonText(staysDownFor(cluster, node, unit)) ||
+        reasonText(predictedRestartFailure(cluster, node, unit)) ||
         certificateWarning(instance, cluster) ||
         (instance?.unit?.unit === unit ? instanceWarning(instance) : restartWarning(unitFacts));
       return warning === undefined ? [] : [`${unitLabel(unit)} on ${node}: ${warning}`];
@@ -88,14 +93,14 @@ export const startWarning = (plans: readonly Plan[], cluster: Cluster): string |
 };
 
 /** Before the action: "systemd would stop iam and not start it again: ConditionPathExists=/etc/iam.yaml is not met". */
-export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: Skipped): string => {
+export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: SkippedUnit): string => {
   const name = unitLabel(unit);
   const outcome = verbs[verb].interrupts ? `stop ${name} and not start it again` : `not start ${name}`;
   return `systemd would ${outcome}: ${condition} is not met`;
 };
 
 /** After the action: "ConditionPathExists=/etc/iam.yaml is not met"; undefined if systemd did not skip the start. */
-export const whySkipped = (unit: UnitFacts, skips: readonly Skipped[] = []): string | undefined => {
+export const skipReasonText = (unit: UnitFacts, skips: readonly SkippedUnit[] = []): string | undefined => {
   const predictedSkip = skips.find((one) => one.unit === unit.unit);
   if (predictedSkip !== undefined) return `${predictedSkip.condition} is not met`;
   const skipReason = skippedBy(unit);
@@ -110,7 +115,7 @@ export const startLimits = (
   { relations }: Pick<ClusterFacts, 'relations'>,
 ): ReadonlyMap<UnitName, StartLimit> => {
   if (!verbs[plan.verb].needsHealth || plan.verb === 'run') return new Map();
-  const startedUnits = new Set([...plan.units, ...plan.takesAlong, ...plan.starts]);
+  const startedUnits = new Set([...plan.units, ...plan.propagatesTo, ...plan.starts]);
   const resetUnits = new Set(plan.commands.slice(0, -1).flat());
   return new Map(
     relations

@@ -5,16 +5,16 @@
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
 import type { ClusterHealth } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
+import type { FaultSeries } from '../../model/fault-series.ts';
+import { AFTER_BOOT_GRACE_MS, hasSeriesEnded } from '../../model/fault-series.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causeId } from '../../model/finding.ts';
 import { membersOf, oncePerCluster } from '../../model/lookup.ts';
-import { pick } from '../../model/pick.ts';
-import type { FaultSeries } from '../../model/series.ts';
-import { BOOT_MS, hasEnded } from '../../model/series.ts';
-import { dependenciesOf, hardClosure } from '../../model/topology/graph.ts';
-import { elapsedOnNode, hasFailed, isRecurring } from '../../model/unit.ts';
+import { allHardDependencies, dependenciesOf } from '../../model/topology/graph.ts';
+import { elapsedOnNode, hasFailed, isTriggeredOneshot } from '../../model/unit-state.ts';
 import { detectorOf } from '../detectors/list.ts';
-import { isPartOf } from '../link/recurrence.ts';
+import { isSignOf } from '../link/recurrence.ts';
 
 /** A shorter pause does not end an episode, ms. */
 const MIN_PAUSE_MS = 5000;
@@ -26,7 +26,8 @@ export const lastStarts = oncePerCluster(({ instances, facts, atMs }) => {
   const starts = new Map<string, number>();
   for (const { service, node, unit } of instances.values()) {
     const snapshot = facts.units.get(node);
-    if (!snapshot || !unit?.inactiveExitMs || unit.crashes !== undefined || isRecurring(unit)) continue;
+    if (!snapshot || !unit?.inactiveExitMs || unit.crashes !== undefined || isTriggeredOneshot(unit))
+      continue;
     // The series of crashes ends when systemd gives up, but the last start was still an automatic one.
     if (hasFailed(unit) && unit.restarts) continue;
     const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs) ?? Infinity;
@@ -43,12 +44,13 @@ const wasRestartedSince = ({ services, nodes, lastMs }: FaultSeries, cluster: Cl
   const { topology, facts } = cluster;
   const relatedServices = services.flatMap((name) => [
     name,
-    ...hardClosure(topology, name),
+    ...allHardDependencies(topology, name),
     ...dependenciesOf(topology, name).map(({ service }) => service),
   ]);
   return (
-    nodes.some((node) => (nodeTimeAt(facts.clocks.get(node) ?? [], lastMs) ?? Infinity) < BOOT_MS) ||
-    relatedServices.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
+    nodes.some(
+      (node) => (nodeTimeAt(facts.clocks.get(node) ?? [], lastMs) ?? Infinity) < AFTER_BOOT_GRACE_MS,
+    ) || relatedServices.some((name) => (lastStarts(cluster).get(name) ?? 0) > lastMs - AFTER_START_MS)
   );
 };
 
@@ -70,10 +72,14 @@ const withEpisode = (series: FaultSeries | undefined, cause: Finding, nowMs: num
 
 /** A start is not a fault, and systemd counts the failures of units itself, so neither is counted as an episode. */
 const isCounted = (cause: Finding): boolean => {
-  const { isStarting, hasUnitsDown, isQuotation } = detectorOf(cause);
+  const { isStarting, hasUnitsDown, onlyQuotesLog } = detectorOf(cause);
   // A cause that only quotes a log comes and goes as other records are chosen.
   return (
-    !isQuotation && !isStarting && !hasUnitsDown && cause.verdict !== 'unknown' && cause.after === undefined
+    !onlyQuotesLog &&
+    !isStarting &&
+    !hasUnitsDown &&
+    cause.verdict !== 'unknown' &&
+    cause.recoveringAfter === undefined
   );
 };
 
@@ -86,18 +92,18 @@ export const nextSeries = (
   const { atMs } = cluster;
   const causes = allCauses.filter((cause) => !detectorOf(cause).isBetweenEpisodes);
   const seriesById = new Map(
-    previousSeries.filter((one) => !hasEnded(one, atMs)).map((one) => [causeId(one), one]),
+    previousSeries.filter((one) => !hasSeriesEnded(one, atMs)).map((one) => [causeId(one), one]),
   );
   // A series whose cause is gone is kept, unless a restart or a definite fault accounts for it.
   const seriesWithoutCause = [...seriesById].flatMap(([id, series]) => {
     if (causes.some((cause) => causeId(cause) === id) || wasRestartedSince(series, cluster)) return [];
     if (series.endedMs !== undefined) return series;
-    if (causes.some((cause) => isPartOf(series, cause))) return [];
+    if (causes.some((cause) => isSignOf(series, cause))) return [];
     return isHealthyAgain(series, cluster) ? { ...series, endedMs: atMs } : series;
   });
   const ongoingFaults = [...causes, ...seriesWithoutCause.filter(({ endedMs }) => endedMs === undefined)];
   const countedCauses = causes.filter(
-    (cause) => isCounted(cause) && !ongoingFaults.some((other) => isPartOf(cause, other)),
+    (cause) => isCounted(cause) && !ongoingFaults.some((other) => isSignOf(cause, other)),
   );
   return [
     ...countedCauses.map((cause) => withEpisode(seriesById.get(causeId(cause)), cause, atMs)),

@@ -3,12 +3,13 @@
  * users, and its causes. If only notices remain, the cluster is healthy, and the lines say how that was checked. Pure.
  */
 
-import { lagText } from '../../facts/own-lag.ts';
+import { lagText } from '../../facts/console-lag.ts';
 import type { CauseLabel, CauseParts, ClusterHealth, Headline } from '../../model/cluster.ts';
+import { pick, unanimous } from '../../model/collections.ts';
 import type { Finding, Recurrence } from '../../model/finding.ts';
 import { causesOf, suspectsOf } from '../../model/finding.ts';
-import { pick, unanimous } from '../../model/pick.ts';
-import { formatAge, formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge, formatLatency } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { blindSpotSentence } from '../blind-spots.ts';
@@ -16,14 +17,14 @@ import { detectorOf } from '../detectors/list.ts';
 import { watchedServices } from '../detectors/progress.ts';
 import { isFault } from '../rank.ts';
 import { causeText } from '../reasons/cause-text.ts';
-import { joined } from '../reasons/row.ts';
-import { ourSideFaultOf, shortText, soleCheckReason } from '../reasons/text.ts';
+import { joinWithCommas } from '../reasons/row.ts';
+import { localFaultOfReason, shortText, soleCheckReason } from '../reasons/text.ts';
 import { usersImpact } from './users.ts';
 
 type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
 
 /** Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health check. */
-export const depthOf = (services: readonly Service[]): string | undefined => {
+export const checkCoverageText = (services: readonly Service[]): string | undefined => {
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
   const byPort = services.length - byCheck - bySystemd;
@@ -45,19 +46,19 @@ export const depthOf = (services: readonly Service[]): string | undefined => {
 const healthyTexts = (cluster: ClusterHealth): HeadlineTexts => {
   const services = watchedServices(cluster);
   const nodeCount = plural(cluster.nodes.size, 'node');
-  const caveats = [blindSpotSentence(cluster, 'faults'), depthOf(services)].filter(Boolean);
+  const caveats = [blindSpotSentence(cluster, 'faults'), checkCoverageText(services)].filter(Boolean);
   return {
     sentence:
       services.length === 1
         ? `${services[0]?.title} on ${nodeCount} is healthy.`
         : `All ${services.length} services on ${nodeCount} are healthy.`,
-    depth: caveats.join(' ') || undefined,
+    evidenceLimits: caveats.join(' ') || undefined,
   };
 };
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined unless all causes recover after the same service. */
 const recoverySentence = (causes: readonly Finding[], topology: Topology): string | undefined => {
-  const recoveredService = unanimous(causes.map((cause) => cause.after));
+  const recoveredService = unanimous(causes.map((cause) => cause.recoveringAfter));
   if (recoveredService === undefined) return undefined;
   const titles = [...new Set(causes.flatMap(({ services }) => services))].map((name) =>
     serviceTitle(topology, name),
@@ -87,13 +88,13 @@ const labelOf = (cause: Finding, top: Finding): CauseLabel => {
 };
 
 const partsOfCause = (cause: Finding, top: Finding, nowMs: number): CauseParts => {
-  const { reason, log, obstacle, why, rhythm } = cause;
+  const { reason, log, obstacle, why, recurrence } = cause;
   return {
-    ...pick(cause, 'id', 'where', 'isOlder', 'isUnexplained'),
+    ...pick(cause, 'id', 'where', 'predatesConsole', 'isUnexplained'),
     // A web server also logs the errors of the application behind it.
     ...(isExplainedByLog(cause) && { where: `logged by ${cause.where}` }),
     label: labelOf(cause, top),
-    why: joined(causeText(cause), rhythm && recurrenceText(rhythm, nowMs)),
+    why: joinWithCommas(causeText(cause), recurrence && recurrenceText(recurrence, nowMs)),
     // A full disk is the whole explanation, so the process's error message would add nothing.
     log: reason?.kind === 'host' ? undefined : (log ?? (obstacle === why ? undefined : obstacle)),
     age: formatAge(nowMs - cause.sinceMs),
@@ -105,14 +106,14 @@ const NAMED_CAUSES_MAX = 3;
 
 /** `chainfire on node02 · failed, exit 3: cannot open raft log · first seen 42 s ago · +1 more`. */
 const causeLine = (namedCauses: readonly CauseParts[], omittedCount: number): string => {
-  const { where, why, log, age, isOlder } = namedCauses[0] ?? {};
+  const { where, why, log, age, predatesConsole } = namedCauses[0] ?? {};
   const descriptions =
     namedCauses.length > 1
       ? [namedCauses.map((one) => `${one.where}: ${one.why}`).join('; ')]
       : [where, [why, log].filter(Boolean).join(': ')];
   return [
     ...descriptions,
-    `${isOlder ? '' : 'first seen '}${age} ago`,
+    `${predatesConsole ? '' : 'first seen '}${age} ago`,
     omittedCount > 0 && `+${omittedCount} more`,
   ]
     .filter(Boolean)
@@ -151,7 +152,7 @@ const causeTexts = (
 
 /** A problem on this host that affects all results: this process lags, or every node answers slowly. */
 const localProblemText = ({ options, nodes, instances }: ClusterHealth): string | undefined => {
-  const slowInstances = [...instances.values()].filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
+  const slowInstances = [...instances.values()].filter(({ reason }) => localFaultOfReason(reason) === 'slow');
   const maxLatencyMs = Math.max(0, ...slowInstances.map(({ latencyMs = 0 }) => latencyMs));
   const slowText = `Everything is slow from here, up to ${formatLatency(maxLatencyMs)}: check this host's network.`;
   return lagText(options.lag, nodes.size) ?? (slowInstances.length > 0 ? slowText : undefined);
@@ -164,7 +165,7 @@ export const headlineTexts = (
   cluster: ClusterHealth,
 ): HeadlineTexts => {
   const [top] = findings;
-  const commonTexts = { here: localProblemText(cluster), ...usersImpact(top, cluster) };
+  const commonTexts = { localProblem: localProblemText(cluster), ...usersImpact(top, cluster) };
   if (top === undefined || top.role === 'notice')
     return { ...commonTexts, ...healthyTexts(cluster), cause: top?.summary };
   if (isFault(top) && causesOf(top).length > 0)
@@ -189,7 +190,10 @@ export const headlineTexts = (
 };
 
 /** The sentence, with a note on its cause. `hasLikelyChange`: the caller shows a change that is the likely cause. */
-export const wholeSentence = ({ sentence, isUnexplained }: Headline, hasLikelyChange = false): string => {
+export const sentenceWithCauseNote = (
+  { sentence, isUnexplained }: Headline,
+  hasLikelyChange = false,
+): string => {
   if (hasLikelyChange) return `${sentence} Likely cause: the change below.`;
   return isUnexplained ? `${sentence} No cause found.` : sentence;
 };

@@ -6,8 +6,8 @@
 import type { Cluster, ClusterHealth, Verdict } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causesOf, instanceSubject, subjectName, suspectsOf } from '../../model/finding.ts';
-import { maintenanceFor } from '../../model/maintenance.ts';
-import { share } from '../../model/share.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { worst } from '../health/rollup.ts';
 import { isFault } from '../rank.ts';
 import { nextSeries } from './episodes.ts';
@@ -63,11 +63,11 @@ export const summarise = (
   previous: Cluster | undefined,
 ): Omit<Cluster, keyof ClusterHealth> => {
   const previousById = new Map(previous?.findings.map((finding) => [finding.id, finding]));
-  const findings = share(
+  const findings = reuseIfEqual(
     previous?.findings,
-    rankedFindings.map((finding) => share(previousById.get(finding.id), finding)),
+    rankedFindings.map((finding) => reuseIfEqual(previousById.get(finding.id), finding)),
   );
-  // `share` returns the previous object if it is equal, so that the views need not render it again.
+  // `reuseIfEqual` returns the previous object if it is equal, so that the views need not render it again.
   const reusedFindings = new Map(
     rankedFindings.map((finding, index) => [finding, findings[index] ?? finding]),
   );
@@ -83,9 +83,9 @@ export const summarise = (
   return {
     findings,
     verdict: verdictOf(findings),
-    headline: share(previous?.headline, headline),
-    causes: share(previous?.causes, causes),
-    warnings: share(previous?.warnings, warnings),
-    series: share(previous?.series, nextSeries(previous?.series ?? [], causes, cluster)),
+    headline: reuseIfEqual(previous?.headline, headline),
+    causes: reuseIfEqual(previous?.causes, causes),
+    warnings: reuseIfEqual(previous?.warnings, warnings),
+    series: reuseIfEqual(previous?.series, nextSeries(previous?.series ?? [], causes, cluster)),
   };
 };

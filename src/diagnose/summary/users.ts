@@ -4,7 +4,7 @@
  * claims "No user impact" only with evidence. Pure.
  */
 
-import { suffersForPeer } from '../../facts/answer.ts';
+import { isCausedByPeer } from '../../facts/health-response.ts';
 import type {
   ClusterHealth,
   Headline,
@@ -14,18 +14,19 @@ import type {
 } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { causesOf } from '../../model/finding.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { tightestQuorum } from '../health/rollup.ts';
-import { ownVerdict } from '../health/split.ts';
+import { verdictIgnoringSplit } from '../health/split.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
-import { isDegradedButAnswering } from '../impact/service-impact.ts';
+import { isDegradedButResponding } from '../impact/service-impact.ts';
 import { asSentence, noImpactYetText, usersGuess, usersText } from '../impact/user-impact.ts';
 import { isFault, isPeripheral } from '../rank.ts';
 import { shortText, soleCheckReason } from '../reasons/text.ts';
-import { requestsText } from '../signals/entry-points.ts';
+import { entryPointsText } from '../signals/entry-points.ts';
 import { failingRequests, failingRequestsText, trafficText } from '../signals/requests.ts';
 
 const NOT_KNOWN = 'The impact on users is not known.';
@@ -46,19 +47,19 @@ const quorumHoldsText = ({ votes, expected, needed }: QuorumState): string =>
 /** Says how one service still works: its quorum holds, other instances work, or it still answers. */
 const serviceCapacityText = ({ name, quorum }: ServiceState, cluster: ClusterHealth): string => {
   const members = membersOf(cluster, name);
-  const affectedMember = members.find(suffersForPeer);
-  if (affectedMember !== undefined && members.some((one) => one.verdict !== 'ok' && !suffersForPeer(one)))
+  const affectedMember = members.find(isCausedByPeer);
+  if (affectedMember !== undefined && members.some((one) => one.verdict !== 'ok' && !isCausedByPeer(one)))
     return `${asSentence(shortText(soleCheckReason(affectedMember.reason)))}.`;
-  if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
-  if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
-  if (quorum?.standing === 'forming')
+  if (quorum?.status === 'held' && quorum.votes < quorum.expected) return quorumHoldsText(quorum);
+  if (quorum?.status === 'unknown') return 'The state of the other members is not known yet.';
+  if (quorum?.status === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   if (quorum?.faults.some(({ kind }) => kind === 'no-leader'))
     return 'It has no leader, so it accepts no changes.';
   if (members.every(({ reason, checks }) => reason?.kind === 'units' && checks.length === 0))
     return 'Its other units are running.';
-  if (members.every((one) => ownVerdict(one) !== 'ok'))
-    return members.some((one) => isDegradedButAnswering(one) && one.checks.length > 0)
+  if (members.every((one) => verdictIgnoringSplit(one) !== 'ok'))
+    return members.some((one) => isDegradedButResponding(one) && one.checks.length > 0)
       ? 'It still answers, but is degraded.'
       : 'No instance is healthy: requests may fail.';
   if (!hasNoUserImpact(cluster)) return `${worksOnText(name, cluster)}.`;
@@ -77,11 +78,11 @@ const clusterCapacityText = (cluster: ClusterHealth): string => {
   }
   const services = [...cluster.services.values()];
   const leaderless = services.find(
-    ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
+    ({ quorum }) => quorum?.status === 'unknown' && quorum.unledSinceMs !== undefined,
   );
   if (leaderless !== undefined) return `It is not known here whether ${leaderless.name} has a leader.`;
   const isNotYetKnown = ({ verdict, node }: InstanceState) =>
-    verdict === 'unknown' && !isOutOfReach(cluster, node);
+    verdict === 'unknown' && !isNodeUnreachable(cluster, node);
   if ([...cluster.instances.values()].some(isNotYetKnown))
     return 'The state of the other nodes is not known yet.';
   const [weakest, ...otherServices] = services
@@ -117,7 +118,7 @@ export const usersImpact = (
   const [failing] = failingRequests(cluster);
   const failingText = failing && `${failingRequestsText(failing, cluster)}.`;
   // The headline may already be that sentence.
-  const measuredImpact = [failingText !== top?.summary && failingText, requestsText(cluster)]
+  const measuredImpact = [failingText !== top?.summary && failingText, entryPointsText(cluster)]
     .filter(Boolean)
     .join(' ');
   if (measuredImpact !== '' || top === undefined || failing) return { users: measuredImpact || undefined };
@@ -128,8 +129,10 @@ export const usersImpact = (
   if (top.overridesMatrix || !isFault(top)) return { users: top.impact };
   const causes = causesOf(top);
   // An observed fault stays in the headline, but outdated answers cannot prove that users are unaffected.
-  if (cluster.oldMs !== undefined && !causes.some(({ causesOutage }) => causesOutage))
-    return { users: `User impact is not known: the answers are up to ${formatAge(cluster.oldMs)} old.` };
+  if (cluster.oldestOutdatedAgeMs !== undefined && !causes.some(({ causesOutage }) => causesOutage))
+    return {
+      users: `User impact is not known: the answers are up to ${formatAge(cluster.oldestOutdatedAgeMs)} old.`,
+    };
   const predictedImpact = usersText(cluster, causes) ?? fallbackImpact(top, cluster);
   const users = predictedImpact === NOT_KNOWN ? (trafficText(cluster) ?? predictedImpact) : predictedImpact;
   return { users, guess: usersGuess(cluster, causes) };

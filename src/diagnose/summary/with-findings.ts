@@ -6,10 +6,10 @@
 import type { ClusterHealth, InstanceState, LevelState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import { share, shareMap } from '../../model/share.ts';
+import { reuseEqualEntries, reuseIfEqual } from '../../model/structural-sharing.ts';
 import { countVerdicts, isWorse } from '../health/rollup.ts';
-import { judgeCapabilities } from '../impact/capabilities.ts';
-import { deprivedInstances } from '../impact/dependants.ts';
+import { evaluateCapabilities } from '../impact/capabilities.ts';
+import { degradedDependants } from '../impact/dependants.ts';
 import { reasonCell } from '../reasons/text.ts';
 
 /** Whether the finding is a problem of its subjects that their health checks do not show. */
@@ -29,7 +29,7 @@ const degradedSubjects = (health: ClusterHealth, finding: Finding): readonly Ins
       verdict: 'degraded',
       degradedBy: severityOf(finding),
       reason: finding.reason,
-      word: reasonCell(finding.reason),
+      label: reasonCell(finding.reason),
       sinceMs: finding.sinceMs,
     }));
 
@@ -41,7 +41,7 @@ const degradedInstances = (health: ClusterHealth, findings: readonly Finding[]):
   const { warning = [], fault = [] } = Object.groupBy(findings.filter(degradesSubjects), severityOf);
   const candidates = [
     ...fault.flatMap((finding) => degradedSubjects(health, finding)),
-    ...deprivedInstances(health, findings),
+    ...degradedDependants(health, findings),
     ...warning.flatMap((finding) => degradedSubjects(health, finding)),
   ];
   const degraded = new Map<string, InstanceState>();
@@ -76,10 +76,13 @@ export const withFindings = (
   });
   return {
     ...health,
-    instances: shareMap(previous?.instances, instances),
-    services: shareMap(previous?.services, services),
-    levels: share(previous?.levels, levels),
-    counts: share(previous?.counts, countVerdicts(instances.values())),
-    capabilities: share(previous?.capabilities, judgeCapabilities({ ...health, services, instances })),
+    instances: reuseEqualEntries(previous?.instances, instances),
+    services: reuseEqualEntries(previous?.services, services),
+    levels: reuseIfEqual(previous?.levels, levels),
+    counts: reuseIfEqual(previous?.counts, countVerdicts(instances.values())),
+    capabilities: reuseIfEqual(
+      previous?.capabilities,
+      evaluateCapabilities({ ...health, services, instances }),
+    ),
   };
 };

@@ -5,8 +5,9 @@
  */
 
 import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
-import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
-import type { CheckFacts, CheckSchedule, ClusterFacts, ClusterHealth, Sample } from '../../model/cluster.ts';
+import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
+import type { CheckFacts, CheckSchedule, ClusterFacts, ClusterHealth } from '../../model/cluster.ts';
+import type { CheckSample } from '../../model/cluster-schema.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
@@ -17,7 +18,7 @@ type FailedResult = Extract<ProbeResult, { readonly ok: false }>;
 
 /** Returns the check's facts as if it had failed with `last` often enough to change the verdict. */
 const asFailing = (facts: CheckFacts, last: FailedResult, defaults: CheckSchedule): CheckFacts => {
-  const sample: Sample = { atMs: last.atMs, ok: false, totalMs: 1, failure: last.failure.kind };
+  const sample: CheckSample = { atMs: last.atMs, ok: false, totalMs: 1, failure: last.failure.kind };
   const polls = Math.max(1, scheduleOf(facts.target.spec, defaults).fall);
   return {
     ...facts,
@@ -49,12 +50,12 @@ const unavailableResponse = (
   if (!('fields' in facts.target.spec)) return refusedAt(atMs);
   const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
   const json = Object.fromEntries(
-    Object.entries({ ...valuesOf(facts.last?.answer ?? facts.lastOk?.answer), ...changes }).filter(
+    Object.entries({ ...responseValues(facts.last?.response ?? facts.lastOk?.response), ...changes }).filter(
       (entry): entry is [string, JsonScalar] => entry[1] !== undefined,
     ),
   );
   const response = { kind: 'http', status: 503, body: '', json } as const;
-  return { ok: false, atMs, phases: { totalMs: 1 }, failure, answer: response };
+  return { ok: false, atMs, phases: { totalMs: 1 }, failure, response };
 };
 
 const STOPPED = { active: 'inactive', sub: 'dead', result: 'success' };
@@ -90,13 +91,13 @@ const fieldWithRole = ({ target }: CheckFacts, wanted: BodyField['role']): strin
 const withGroupSize = (facts: CheckFacts, cluster: ClusterHealth): CheckFacts => {
   const { target, last } = facts;
   const quorum = cluster.services.get(target.service)?.quorum;
-  if (quorum === undefined || last?.answer?.kind !== 'http') return facts;
+  if (quorum === undefined || last?.response?.kind !== 'http') return facts;
   const field = fieldWithRole(facts, 'cluster-size');
-  const reported = field === undefined ? undefined : last.answer.json?.[field];
+  const reported = field === undefined ? undefined : last.response.json?.[field];
   if (field === undefined || typeof reported !== 'number') return facts;
   if (Math.max(reported, quorum.expected) <= quorum.members.length) return facts;
-  const json = { ...last.answer.json, [field]: quorum.expected };
-  return { ...facts, last: { ...last, answer: { ...last.answer, json } } };
+  const json = { ...last.response.json, [field]: quorum.expected };
+  return { ...facts, last: { ...last, response: { ...last.response, json } } };
 };
 
 /** The instances that stop, and the units that stop on each node. */
@@ -114,14 +115,14 @@ export const withStopped = (cluster: ClusterHealth, stopped: Stopped): ClusterFa
     checks.set(id, isStopped ? asFailing(check, refusedAt(atMs), options) : withGroupSize(check, cluster));
   }
   const units = new Map(facts.units);
-  const connections = new Map(facts.links);
+  const connections = new Map(facts.connections);
   for (const [node, names] of stopped.units) {
     // The node counts as connected, so that it is not taken for one that boots.
     if (connections.get(node)?.state !== 'none') connections.set(node, { state: 'up', sinceMs: atMs });
     const snapshot = facts.units.get(node);
     units.set(node, snapshot === undefined ? assumedSnapshot(names, atMs) : stoppedSnapshot(snapshot, names));
   }
-  return { ...facts, checks, units, links: connections };
+  return { ...facts, checks, units, connections };
 };
 
 /** The body fields in which the check reports its connection to `service`. */

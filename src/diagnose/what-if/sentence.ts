@@ -6,15 +6,22 @@
 
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
+import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { isPrimaryLost } from '../health/check-verdict.ts';
-import { isWorse } from '../impact/capabilities.ts';
+import { isWorseCapabilityStatus } from '../impact/capabilities.ts';
 import { asSentence, capabilitySentence, effectSentences, forUsers } from '../impact/user-impact.ts';
-import type { CapabilityChange, Cascade, QuorumChange, Stop, StopSeverity, WhatIf } from './model.ts';
+import type {
+  CapabilityChange,
+  Cascade,
+  QuorumChange,
+  Stop,
+  StopSeverity,
+  WhatIf,
+} from './forecast-types.ts';
 
 type StopEffects = Omit<WhatIf, 'severity' | 'sentence'>;
 
@@ -22,13 +29,13 @@ const MAX_NAMES = 3;
 
 /** True when users lose something compared with now. A capability that is only at risk does not count. */
 export const isWorsened = ({ before, during }: CapabilityChange): boolean =>
-  (during === 'lost' || during === 'degraded') && isWorse(during, before);
+  (during === 'lost' || during === 'degraded') && isWorseCapabilityStatus(during, before);
 
 /** The topology's own sentences about what users lose, where they belong to no capability. */
 export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly string[] =>
   effectSentences(effects.filter(isWorsened));
 
-type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
+type Evidence = Pick<StopEffects, 'affectedServices' | 'isHarmless'>;
 
 const UNKNOWN_IMPACT = 'the impact on users is not known';
 
@@ -42,13 +49,13 @@ export const combinedImpact = (sentences: readonly string[]): readonly string[] 
 /** The text that replaces "no user impact" if there is no evidence for that claim. */
 export const unknownImpactText = (
   topology: Topology,
-  { touched, isHarmless }: Evidence,
+  { affectedServices, isHarmless }: Evidence,
 ): string | undefined => {
-  const undescribed = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
+  const undescribed = affectedServices.filter((name) => serviceByName(topology, name)?.impact.length === 0);
   if (undescribed.length === 0) return isHarmless ? undefined : UNKNOWN_IMPACT;
   const serviceList =
     undescribed.length > MAX_NAMES ? plural(undescribed.length, 'service') : sentenceList(undescribed);
-  return `${UNKNOWN_IMPACT}${undescribed.length === touched.length ? '' : ` for ${serviceList}`}`;
+  return `${UNKNOWN_IMPACT}${undescribed.length === affectedServices.length ? '' : ` for ${serviceList}`}`;
 };
 
 /** The text for a forecast without losses: "No user impact.", or that the impact is not known. */
@@ -68,8 +75,11 @@ const isWorking = ({ verdict, degradedBy }: InstanceState): boolean =>
   verdict === 'ok' || (verdict === 'degraded' && degradedBy !== 'fault');
 
 /** The remaining instances of each affected service of which only instances with a fault remain. */
-const onlyFaultySurvivors = ({ touched, during }: StopEffects): readonly (readonly InstanceState[])[] =>
-  touched
+const onlyFaultySurvivors = ({
+  affectedServices,
+  during,
+}: StopEffects): readonly (readonly InstanceState[])[] =>
+  affectedServices
     .map((service) => membersOf(during, service))
     .filter((members) => !members.some(isWorking))
     .map((members) => members.filter(({ degradedBy }) => degradedBy === 'fault'))
@@ -84,7 +94,10 @@ export const severityOf = (forecast: StopEffects): StopSeverity => {
     return 'harm';
   if (onlyFaultySurvivors(forecast).length > 0) return 'harm';
   const isRisky =
-    uncertainQuorums(forecast).length + alreadyLostQuorums(forecast).length + forecast.gone.length > 0;
+    uncertainQuorums(forecast).length +
+      alreadyLostQuorums(forecast).length +
+      forecast.lostServiceNames.length >
+    0;
   return isRisky ? 'risk' : 'safe';
 };
 
@@ -122,11 +135,11 @@ const remainingText = (topology: Topology, { quorums, stop, during }: StopEffect
 };
 
 /** "No IAM would be left." A lost service of which some instances keep running gets a sentence of its own. */
-const lostServicesText = (topology: Topology, { gone, during }: StopEffects): string => {
-  const { stopped, standby, running } = Object.groupBy(gone, (name) => {
+const lostServicesText = (topology: Topology, { lostServiceNames, during }: StopEffects): string => {
+  const { stopped, standby, running } = Object.groupBy(lostServiceNames, (name) => {
     const members = membersOf(during, name).map((member) => ({
       ...member,
-      unreachable: isOutOfReach(during, member.node),
+      unreachable: isNodeUnreachable(during, member.node),
     }));
     if (isPrimaryLost(members)) return 'standby';
     return members.some(({ unit, unreachable }) => !unreachable && isUp(unit)) ? 'running' : 'stopped';
@@ -147,13 +160,14 @@ const harmText = (topology: Topology, forecast: StopEffects): string => {
   if (quorum !== undefined)
     return `Breaks ${serviceTitle(topology, quorum.service)}'s quorum: ${votesText(quorum)}. ${userImpact}`;
   const [faulty] = onlyFaultySurvivors(forecast);
-  if (faulty?.[0] !== undefined && forecast.gone.length === 0) {
+  if (faulty?.[0] !== undefined && forecast.lostServiceNames.length === 0) {
     const nodes = sentenceList(faulty.map(({ node }) => node));
     return `${serviceTitle(topology, faulty[0].service)} would be left only on ${nodes}, where it fails. ${userImpact}`;
   }
   const isHeld = forecast.quorums.length > 0 && forecast.quorums.every(({ becomes }) => becomes === 'held');
   const votes = isHeld ? ` ${asSentence(remainingText(topology, forecast))}.` : '';
-  const lostServices = forecast.gone.length === 0 ? '' : `${lostServicesText(topology, forecast)} `;
+  const lostServices =
+    forecast.lostServiceNames.length === 0 ? '' : `${lostServicesText(topology, forecast)} `;
   return `${lostServices}${userImpact}${votes}`;
 };
 

@@ -7,12 +7,12 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { CapabilityState, Cluster, ClusterHealth, QuorumState } from '../../model/cluster.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { assessmentOf, instancesOf, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import { assessmentOf, instancesOf, isNodeUnreachable, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
   dependentsOf,
-  isHard,
+  isHardDependency,
   needsOf,
   ownerOfUnit,
   predecessorsOf,
@@ -21,41 +21,46 @@ import {
   serviceByUnit,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { instancesWith, serviceAt, servicesAlike, topologyOn } from '../../model/topology/same-unit.ts';
 import {
-  fits,
+  expandUnitPatterns,
   hasSeveralUnits,
   hasUnit,
+  matchesUnitPattern,
   unitNames,
   unitsOf,
-  unitsThere,
 } from '../../model/topology/service-units.ts';
+import {
+  instancesWithUnits,
+  serviceAt,
+  servicesSharingUnit,
+  topologyOn,
+} from '../../model/topology/shared-unit-names.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { hasFailed, hasJob, isActivating, isInactive, isMissing, isUp } from '../../model/unit.ts';
+import { hasFailed, hasJob, isActivating, isInactive, isMissing, isUp } from '../../model/unit-state.ts';
 import { assessHealth } from '../assess.ts';
 import { servesNobody } from '../health/rollup.ts';
-import { ownVerdict } from '../health/split.ts';
-import { judgeEffects } from '../impact/capabilities.ts';
+import { verdictIgnoringSplit } from '../health/split.ts';
+import { evaluateEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { withFindings } from '../summary/with-findings.ts';
-import { type Stopped, withServiceLost, withStopped } from './hypothesis.ts';
 import type {
   CapabilityChange,
   Cascade,
   Consequences,
   Loss,
   QuorumChange,
+  StateBeforeStop,
   Stop,
-  StopFrom,
   StoppedUnit,
   WhatIf,
-} from './model.ts';
+} from './forecast-types.ts';
+import { type Stopped, withServiceLost, withStopped } from './hypothesis.ts';
 import { sentenceOf, severityOf } from './sentence.ts';
 
 export type StoppedUnitsByNode = ReadonlyMap<NodeName, readonly UnitName[]>;
 
 /** True if stopping these units ends the service on this node. A service with several units needs only one to run. */
-export const isOut = (
+export const isEndedByStop = (
   { facts }: Cluster,
   service: Service,
   node: NodeName,
@@ -68,12 +73,14 @@ export const isOut = (
 /** The units and instances that stop, without those on unreachable nodes. */
 const stoppedOf = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode): Stopped => {
   const observed = [...stoppedUnits].filter(
-    ([node, units]) => units.length > 0 && !isOutOfReach(cluster, node),
+    ([node, units]) => units.length > 0 && !isNodeUnreachable(cluster, node),
   );
   const instances = observed.flatMap(([node, units]) =>
     units
       .flatMap((unit) => serviceAt(cluster, node, unit) ?? [])
-      .flatMap((service) => (isOut(cluster, service, node, units) ? instanceId(service.name, node) : [])),
+      .flatMap((service) =>
+        isEndedByStop(cluster, service, node, units) ? instanceId(service.name, node) : [],
+      ),
   );
   return {
     instances: new Set(instances),
@@ -93,7 +100,7 @@ const failsWithout = (
   during: ClusterHealth,
   lost: ReadonlySet<ServiceName>,
 ): boolean => {
-  if (dependent.by !== 'needs') return isHard(dependent);
+  if (dependent.by !== 'needs') return isHardDependency(dependent);
   const { topology } = during;
   const { vital } = needsOf(topology, serviceByName(topology, dependent.service) ?? { needs: [] });
   const watched = vital.filter((name) => (during.services.get(name)?.instances.length ?? 0) > 0);
@@ -110,7 +117,7 @@ const failingWithout = (
   lost: ReadonlySet<ServiceName>,
 ): ReadonlySet<InstanceId> => {
   const { topology } = during;
-  const affectsAllNodes = !servicesAlike(topology).has(lostService);
+  const affectsAllNodes = !servicesSharingUnit(topology).has(lostService);
   const runsLostService = (node: NodeName): boolean => during.instances.has(instanceId(lostService, node));
   const failing = dependentsOf(topology, lostService)
     .filter((dependent) => failsWithout(dependent, during, lost))
@@ -148,7 +155,7 @@ const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
 const unseenMembers = (cluster: ClusterHealth, quorum: QuorumState): readonly NodeName[] =>
   quorum.members.filter((node) => {
     const member = cluster.instances.get(instanceId(quorum.service, node));
-    return member?.verdict === 'unknown' && member.raft === undefined && !isOutOfReach(cluster, node);
+    return member?.verdict === 'unknown' && member.raft === undefined && !isNodeUnreachable(cluster, node);
   });
 
 const quorumChanges = (
@@ -160,7 +167,7 @@ const quorumChanges = (
     const quorumDuring = during.services.get(name)?.quorum;
     if (quorumBefore === undefined || quorumDuring === undefined) return [];
     const stopsMember = quorumBefore.members.some((node) => instances.has(instanceId(name, node)));
-    if (!stopsMember && quorumBefore.standing === quorumDuring.standing) return [];
+    if (!stopsMember && quorumBefore.status === quorumDuring.status) return [];
     const stopsLeader =
       quorumBefore.leader !== undefined && instances.has(instanceId(name, quorumBefore.leader));
     return {
@@ -169,8 +176,8 @@ const quorumChanges = (
       needed: quorumDuring.needed,
       before: quorumBefore.votes,
       during: quorumDuring.votes,
-      was: quorumBefore.standing,
-      becomes: quorumDuring.standing,
+      was: quorumBefore.status,
+      becomes: quorumDuring.status,
       leader: stopsLeader ? quorumBefore.leader : undefined,
       unseen: unseenMembers(during, quorumDuring),
     };
@@ -179,8 +186,8 @@ const quorumChanges = (
 const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly Loss[] =>
   [...during.instances.values()].flatMap((instance): Loss[] => {
     const previousState = before.instances.get(instance.id);
-    const previousVerdict = previousState && ownVerdict(previousState);
-    const verdict = ownVerdict(instance);
+    const previousVerdict = previousState && verdictIgnoringSplit(previousState);
+    const verdict = verdictIgnoringSplit(instance);
     const { id, service, node, blockedBy } = instance;
     if (
       instances.has(id) ||
@@ -189,7 +196,7 @@ const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped
     )
       return [];
     if (verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate')) return [];
-    return [{ instance: id, service, node, without: blockedBy?.service ?? service }];
+    return [{ instance: id, service, node, lostDependency: blockedBy?.service ?? service }];
   });
 
 const capabilityChanges = (
@@ -220,12 +227,12 @@ export const forecastStop = (cluster: Cluster, stoppedUnits: StoppedUnitsByNode)
     quorums: quorumChanges(cluster, during, stopped),
     losses,
     capabilities: capabilityChanges(cluster.capabilities, during.capabilities),
-    effects: capabilityChanges(judgeEffects(cluster), judgeEffects(during)),
-    touched: [...new Set([...stoppedServices, ...losses.map(({ service }) => service)])],
-    gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
+    effects: capabilityChanges(evaluateEffects(cluster), evaluateEffects(during)),
+    affectedServices: [...new Set([...stoppedServices, ...losses.map(({ service }) => service)])],
+    lostServiceNames: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
     unreachable: cluster.inventory.nodes
       .map((node) => node.name)
-      .filter((name) => isOutOfReach(cluster, name)),
+      .filter((name) => isNodeUnreachable(cluster, name)),
     during,
   };
 };
@@ -248,16 +255,16 @@ const startOrder = (topology: Topology, units: readonly UnitName[]): UnitName[] 
   return [...ordered];
 };
 
-const stateFromFacts = (unit: UnitFacts): StopFrom | undefined => {
+const stateFromFacts = (unit: UnitFacts): StateBeforeStop | undefined => {
   if (isMissing(unit)) return undefined;
   if (isInactive(unit) || hasFailed(unit)) return hasJob(unit) ? 'coming' : undefined;
   return isActivating(unit) ? 'coming' : 'runs';
 };
 
 /** The unit's state before the stop; undefined when it is already down or does not exist. */
-const stateBeforeStop = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
+const stateBeforeStop = (cluster: Cluster, node: NodeName, unit: UnitName): StateBeforeStop | undefined => {
   const observed = unitOn(cluster, node, unit);
-  const [instance] = instancesWith(cluster, node, [unit]);
+  const [instance] = instancesWithUnits(cluster, node, [unit]);
   // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
   if (instance?.unit !== undefined) return stateFromFacts(observed ?? instance.unit);
   const checkVerdicts = (instance?.checks ?? []).map(({ verdict }) => verdict);
@@ -272,19 +279,21 @@ const targetsOn = ({ topology, facts }: Cluster, node: ClusterNode, stop: Stop):
   const snapshot = facts.units.get(node.name);
   if (stop.kind === 'node') return watchedUnits(topology, node, snapshot);
   const service = serviceByName(topology, stop.service);
-  return service && node.services.includes(service.name) ? unitsThere(unitNames(service), snapshot) : [];
+  return service && node.services.includes(service.name)
+    ? expandUnitPatterns(unitNames(service), snapshot)
+    : [];
 };
 
 /** The units that the stop affects on this node; undefined if nothing would stop, or the node is unreachable. */
 const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | undefined => {
   const targets = targetsOn(cluster, node, stop);
-  if (targets.length === 0 || isOutOfReach(cluster, node.name)) return undefined;
+  if (targets.length === 0 || isNodeUnreachable(cluster, node.name)) return undefined;
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const watched = watchedUnits(topology, node, snapshot);
-  const isWatched = (unit: UnitName): boolean => watched.some((one) => fits(unit, one));
+  const isWatched = (unit: UnitName): boolean => watched.some((one) => matchesUnitPattern(unit, one));
   const required = targets.flatMap((target) => requiredBy(topology, target, isWatched));
-  const closure = new Set([...targets, ...unitsThere(required, snapshot)]);
+  const closure = new Set([...targets, ...expandUnitPatterns(required, snapshot)]);
   const statesBefore = new Map(
     watched.map((unit) => [unit, stateBeforeStop(cluster, node.name, unit)] as const),
   );

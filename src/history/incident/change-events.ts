@@ -4,14 +4,14 @@
  */
 
 import { changeText } from '../../diagnose/clues/changes.ts';
-import { isSudoAct } from '../../logs/sudo-acts.ts';
-import type { Change } from '../../model/change.ts';
+import { startsOrStopsUnits } from '../../logs/sudo-commands.ts';
 import type { ClusterEvent, ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import type { Change } from '../../model/node-changes.ts';
 
 /** `word` labels the kind of the change: "package", "reload". */
 export type ChangeEvent = ClusterEvent & {
-  readonly change: { readonly id: string; readonly word: string; readonly nodes: readonly NodeName[] };
+  readonly change: { readonly id: string; readonly label: string; readonly nodes: readonly NodeName[] };
 };
 
 /** An event from a journal also has a field `change`, which is a string there. */
@@ -54,7 +54,7 @@ const rowText = (change: Change): string => (change.kind === 'file' ? change.pat
 const burstsOn = (node: NodeName, changes: readonly Change[]) =>
   groupRuns(
     // A start or stop with sudo already has a row as an action.
-    changes.filter((change) => !(change.kind === 'sudo' && isSudoAct(change.command))),
+    changes.filter((change) => !(change.kind === 'sudo' && startsOrStopsUnits(change.command))),
     ({ kind }) => kind,
     ({ kind, atMs }, previous) => ['file', 'package'].includes(kind) && atMs - previous.atMs <= BURST_MS,
   ).map((burst) => {
@@ -84,7 +84,7 @@ export const changeEvents = (changesByNode: ClusterFacts['changes']): readonly C
         from: undefined,
         to: 'unknown',
         reason: text,
-        change: { id: `${node} ${atMs} ${text}`, word: LABELS[kind] ?? kind, nodes },
+        change: { id: `${node} ${atMs} ${text}`, label: LABELS[kind] ?? kind, nodes },
       };
     })
     .toSorted((a, b) => b.atMs - a.atMs);

@@ -50,7 +50,7 @@ const summaryOf = (cause: Finding): string =>
 
 /** True if the finding only describes what an earlier fault has left behind, or the recovery from that fault. */
 export const isAftermath = (cause: Finding): boolean =>
-  cause.after !== undefined || detectorOf(cause).aftermath !== undefined;
+  cause.recoveringAfter !== undefined || detectorOf(cause).aftermath !== undefined;
 
 /** The findings that belong in an incident, most important first. A start or a lack of data is no fault. */
 export const faultFindings = ({ causes }: Cluster): readonly Finding[] =>
@@ -61,7 +61,7 @@ export const faultFindings = ({ causes }: Cluster): readonly Finding[] =>
 
 export const sampleFinding = (cause: Finding, cluster: Cluster): FindingSample => {
   // `changed.toMs` is when the first failed check was sent. The fault may have begun while that check was waiting.
-  const latestMs = Math.min(cause.changed.toMs + cluster.options.timeoutMs, cluster.atMs);
+  const latestMs = Math.min(cause.changeInterval.toMs + cluster.options.timeoutMs, cluster.atMs);
   const isUndated = isAgeUnknown(cause, cluster.facts);
   return {
     id: cause.id,
@@ -72,8 +72,8 @@ export const sampleFinding = (cause: Finding, cluster: Cluster): FindingSample =
     hidesInstances: detectorOf(cause).hidesInstances === true,
     log: cause.log,
     clues: cluesOf(cause, cluster),
-    isOlder: cause.isOlder ?? isUndated,
-    onset: isUndated ? undefined : { fromMs: cause.changed.fromMs, toMs: latestMs },
+    isOlder: cause.predatesConsole ?? isUndated,
+    onset: isUndated ? undefined : { fromMs: cause.changeInterval.fromMs, toMs: latestMs },
   };
 };
 

@@ -6,12 +6,11 @@
 
 import { presentEffects } from '../../diagnose/impact/user-impact.ts';
 import { failingRequests } from '../../diagnose/signals/requests.ts';
-import { ourTimeAt } from '../../facts/node-clock.ts';
-import type { Change, Changes } from '../../model/change.ts';
+import { localTimeAt } from '../../facts/node-clock.ts';
 import type { CapabilityState, Cluster, ServiceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import type { Change, Changes } from '../../model/node-changes.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import { type Act, isCommandOf } from './acts.ts';
 import {
   type Fault,
   type FindingSample,
@@ -21,6 +20,7 @@ import {
   sampleFinding,
   TRANSIENT_MS,
 } from './findings.ts';
+import { isCommandOf, type OperatorAction } from './operator-actions.ts';
 import { type ClusterStatus, statusOf, worstStatus } from './status.ts';
 import { createTracker, enclosingPeriod, type Period, type TrackedPeriod, totalMs } from './tracker.ts';
 
@@ -58,7 +58,7 @@ export type Incident = TrackedPeriod & {
   readonly changes: readonly (Change & { readonly node: NodeName })[];
   /** The nodes that have reported their changes since the main fault began. */
   readonly changeSources: readonly { readonly node: NodeName; readonly hasJournal: boolean }[];
-  readonly acts: readonly Act[];
+  readonly actions: readonly OperatorAction[];
 };
 
 export const CHANGES_BEFORE_MS = 3_600_000;
@@ -78,7 +78,7 @@ const recoveryOf = (
   if (fault.nodes.some((node) => fault.subjects.includes(node) && hasRebooted(node))) return 'reboot';
   const starts = [...instances.values()].flatMap(({ id, node, unit }) => {
     if (!fault.subjects.includes(id) || !unit?.inactiveExitMs) return [];
-    const atMs = ourTimeAt(facts.clocks.get(node) ?? [], unit.inactiveExitMs);
+    const atMs = localTimeAt(facts.clocks.get(node) ?? [], unit.inactiveExitMs);
     return atMs === undefined ? [] : [{ atMs, isAutomatic: (unit.restarts ?? 0) > 0 }];
   });
   // systemd keeps only the last start of a unit, so a later start hides the one that ended the fault.
@@ -140,7 +140,7 @@ export const createIncident = () => {
     for (const [node, { bootId }] of facts.units) if (!firstBootIds.has(node)) firstBootIds.set(node, bootId);
   };
 
-  /** Returns the incident without any actions, which `withActs` adds. Undefined if nothing was wrong. */
+  /** Returns the incident without any actions, which `withOperatorActions` adds. Undefined if nothing was wrong. */
   const finish = (): Incident | undefined => {
     const statuses = trackers.statuses.periods();
     const worst = worstStatus(statuses);
@@ -170,7 +170,7 @@ export const createIncident = () => {
       changeSources: [...changesByNode]
         .filter(([, { atMs }]) => atMs >= onsetMs)
         .map(([node, { hasJournal }]) => ({ node, hasJournal })),
-      acts: [],
+      actions: [],
     };
   };
 
@@ -184,11 +184,11 @@ export const actionWindow = ({ faults, fromMs, toMs, healthyMs, isOpen }: Incide
 });
 
 /** Adds those of the actions that ran during the incident, and removes their own commands from its changes. */
-export const withActs = (incident: Incident, candidates: readonly Act[]): Incident => {
+export const withOperatorActions = (incident: Incident, candidates: readonly OperatorAction[]): Incident => {
   const { fromMs, toMs } = actionWindow(incident);
   const actions = candidates
     .filter(({ atMs, end }) => atMs <= toMs && (end?.atMs ?? atMs) >= fromMs)
     .toSorted((a, b) => a.atMs - b.atMs);
   const changes = incident.changes.filter((change) => !actions.some((action) => isCommandOf(action, change)));
-  return { ...incident, acts: actions, changes };
+  return { ...incident, actions, changes };
 };

@@ -8,8 +8,8 @@ import type { Cluster, Verdict } from '../../model/cluster.ts';
 import type { FindingId } from '../../model/finding.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { faultFindings, isAftermath, TRANSIENT_MS } from './findings.ts';
+import { isProblemVerdict } from './incident-times.ts';
 import { type Period, totalMs } from './tracker.ts';
-import { isTrouble } from './troubled-times.ts';
 
 export type ClusterStatus = {
   readonly verdict: Verdict;
@@ -38,7 +38,7 @@ export const statusOf = (cluster: Cluster): ClusterStatus => {
     isOriginalFault: mainFinding !== undefined && !isAftermath(mainFinding),
     lostCapabilities: capabilities.filter(({ state }) => state === 'lost').length,
     extent: mainFinding ? mainFinding.subjects.length + mainFinding.explains.length : 0,
-    mayAffectUsers: isTrouble(verdict) && !hasNoUserImpact(cluster),
+    mayAffectUsers: isProblemVerdict(verdict) && !hasNoUserImpact(cluster),
   };
 };
 
@@ -46,7 +46,7 @@ export const statusOf = (cluster: Cluster): ClusterStatus => {
 export const worstStatus = <Status extends ClusterStatus & Period>(
   statuses: readonly Status[],
 ): Status | undefined => {
-  const unhealthy = statuses.filter(({ verdict }) => isTrouble(verdict));
+  const unhealthy = statuses.filter(({ verdict }) => isProblemVerdict(verdict));
   const bySentence = Map.groupBy(unhealthy, ({ sentence }) => sentence);
   const sentenceMs = new Map([...bySentence].map(([sentence, periods]) => [sentence, totalMs(periods)]));
   return sortByScores(unhealthy, (status) => [

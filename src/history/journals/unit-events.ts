@@ -4,8 +4,13 @@
  */
 
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
-import { placeEntries } from '../../logs/align-clocks.ts';
-import { type JournalEvent, MARK, type NodeClock, type UnitRecord } from '../../logs/model.ts';
+import { computeSortKeys } from '../../logs/align-clocks.ts';
+import {
+  JOURNAL_REASON_PREFIX,
+  type JournalEvent,
+  type NodeClock,
+  type UnitRecord,
+} from '../../logs/log-types.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
@@ -50,7 +55,7 @@ const describe = (unit: UnitName | undefined, text: string, { services, node }: 
     ? { kind: 'instance', service: service.name, node: node.name }
     : { kind: 'node', name: node.name };
   const message = unit && (!service || hasSeveralUnits(service)) ? `${unit} ${text}` : text;
-  return { subject, told: message, reason: `${MARK}${message}` };
+  return { subject, description: message, reason: `${JOURNAL_REASON_PREFIX}${message}` };
 };
 
 /** Adds the reason to the text of a failure, as in "failed, exit 3". `exit` is the last exit of the unit's process. */
@@ -65,7 +70,7 @@ export const unitEvents = (
   records: readonly UnitRecord[],
   source: JournalSource,
 ): readonly JournalEvent[] => {
-  const { keysUs } = placeEntries(records, source.clock, 0);
+  const { keysUs } = computeSortKeys(records, source.clock, 0);
   const events = new Set<JournalEvent>();
   const lastEvents = new Map<UnitName | undefined, JournalEvent>();
   const exits = new Map<UnitName | undefined, Exit>();
@@ -77,7 +82,8 @@ export const unitEvents = (
     if (change.kind === 'booted') lastEvents.clear();
     const { to, text, replaces } = MEANINGS[change.kind];
     const atMs = Math.floor((keysUs[index] ?? atUs) / 1000);
-    const [lastEvent, exit] = [lastEvents.get(unit), exits.get(unit)];
+    const lastEvent = lastEvents.get(unit);
+    const exit = exits.get(unit);
     const replacesLast =
       lastEvent !== undefined && lastEvent.change === replaces && atMs - lastEvent.atMs <= SAME_END_MS;
     // systemd also logs "Stopped" before it restarts a unit that has already ended.
@@ -97,7 +103,7 @@ export const unitEvents = (
     };
     // A unit that cannot start repeats the same failure, and fails a last time without a process when systemd gives up.
     const failsAgain = change.kind === 'failed' && lastEvent?.change === 'failed';
-    if (failsAgain && (exit === undefined || lastEvent.told === event.told)) continue;
+    if (failsAgain && (exit === undefined || lastEvent.description === event.description)) continue;
     if (replacesLast) events.delete(lastEvent);
     events.add(event);
     lastEvents.set(unit, event);

@@ -5,11 +5,11 @@
  */
 
 import * as z from 'zod';
-import { judge } from '../../diagnose/judge.ts';
+import { evaluateCluster } from '../../diagnose/evaluate.ts';
 import { emptyFacts } from '../../facts/fold-facts.ts';
 import { type Action, actionSchema } from '../../model/action.ts';
-import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
-import { eventSchema, lagSchema, optionsSchema } from '../../model/cluster-schema.ts';
+import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, ConsoleLag } from '../../model/cluster.ts';
+import { evaluationOptionsSchema, eventSchema, lagSchema } from '../../model/cluster-schema.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import { inventorySchema } from '../../model/inventory-schema.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
@@ -18,23 +18,35 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { topologySchema } from '../../model/topology-schema.ts';
 import { FORMAT, VERSION } from './format.ts';
-import { expectedMonotonicMs, knownSubjects, RESULTS, type Recorded, withWritten } from './moment.ts';
-import { changed, checked, cleaned, parsed, Unreadable } from './parse.ts';
 import {
+  applyStoredRollouts,
+  expectedMonotonicMs,
+  lastObservationsBySubject,
+  RESULT_FIELDS,
+  type RecordedConsoleState,
+} from './moment.ts';
+import {
+  applyRecordedDelta,
+  parseRecordedLine,
+  sanitiseJson,
+  UnreadableRecording,
+  validateShape,
+} from './parse.ts';
+import {
+  type EvaluationMemory,
   factsSchema,
-  type Memory,
   memorySchema,
   rolloutSchema,
-  type WrittenCheck,
-  type WrittenFacts,
-  type WrittenRollout,
+  type StoredCheck,
+  type StoredFacts,
+  type StoredRollout,
 } from './schema/facts.ts';
-import { zoneIn, zoneSchema } from './zone.ts';
+import { decodeTimeZone, zoneSchema } from './zone.ts';
 
 const headerSchema = z.object({
   topology: topologySchema,
   inventory: inventorySchema,
-  options: optionsSchema,
+  options: evaluationOptionsSchema,
   ...zoneSchema.shape,
 });
 
@@ -69,41 +81,48 @@ const momentSchema = z.object({
   p: z.array(z.unknown()).default([]),
 });
 
-/** Parses the header line. Throws `Unreadable` if the file has another format or version. */
+/** Parses the header line. Throws `UnreadableRecording` if the file has another format or version. */
 const parseHeader = (line: string): unknown => {
-  const value = parsed(line);
+  const value = parseRecordedLine(line);
   const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
-  if (format !== FORMAT) throw new Unreadable('it is not a plasmatop recording');
+  if (format !== FORMAT) throw new UnreadableRecording('it is not a plasmatop recording');
   if (version !== VERSION) {
-    throw new Unreadable('another version of plasmatop wrote it: read it with that version, or a newer one');
+    throw new UnreadableRecording(
+      'another version of plasmatop wrote it: read it with that version, or a newer one',
+    );
   }
   return value;
 };
 
 const decodeFacts = (
-  storedFacts: WrittenFacts,
+  storedFacts: StoredFacts,
   targets: readonly CheckTarget[],
   { nodes }: Inventory,
 ): ClusterFacts => {
-  if (storedFacts.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
+  if (storedFacts.checks.length !== targets.length)
+    throw new UnreadableRecording('its facts belong to other checks');
   const checks = targets.map((target, index): [CheckTarget['id'], CheckFacts] => {
     const { results, failuresInRow, passesInRow, history, ...indexes } = storedFacts.checks[
       index
-    ] as WrittenCheck;
-    const resultsByField: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
-    for (const name of RESULTS) {
+    ] as StoredCheck;
+    const resultsByField: Partial<Record<(typeof RESULT_FIELDS)[number], ProbeResult>> = {};
+    for (const name of RESULT_FIELDS) {
       const result = results[indexes[name] ?? -1];
       if (result !== undefined) resultsByField[name] = result;
     }
     return [target.id, { target, ...resultsByField, failuresInRow, passesInRow, history }];
   });
-  const { links } = emptyFacts([], nodes, 0);
-  return { ...storedFacts, checks: new Map(checks), links: new Map([...links, ...storedFacts.links]) };
+  const { connections } = emptyFacts([], nodes, 0);
+  return {
+    ...storedFacts,
+    checks: new Map(checks),
+    connections: new Map([...connections, ...storedFacts.connections]),
+  };
 };
 
-/** Rebuilds a `Cluster` with only the fields that `judge` reads from the previous evaluation. */
+/** Rebuilds a `Cluster` with only the fields that `evaluateCluster` reads from the previous evaluation. */
 const clusterFromMemory = (
-  { instances, services, nodes, series }: Memory,
+  { instances, services, nodes, series }: EvaluationMemory,
   emptyCluster: Cluster,
 ): Cluster => ({
   ...emptyCluster,
@@ -111,7 +130,7 @@ const clusterFromMemory = (
   instances: new Map(
     instances.map((stored) => [
       stored.id,
-      { ...stored, word: '', reason: undefined, stale: false, checks: [], insecure: false },
+      { ...stored, label: '', reason: undefined, stale: false, checks: [], insecure: false },
     ]),
   ),
   services: new Map(services.map((stored) => [stored.name, { ...stored, reason: undefined, instances: [] }])),
@@ -123,7 +142,7 @@ const clusterFromMemory = (
         reason: undefined,
         steps: stored.steps.map((step) => ({ ...step, reason: { kind: 'unseen' } })),
         hostFaults: [],
-        link: { state: 'none' },
+        connection: { state: 'none' },
       },
     ]),
   ),
@@ -137,7 +156,7 @@ const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string
       readonly units: readonly (readonly [string, unknown])[];
     };
   };
-  return knownSubjects({
+  return lastObservationsBySubject({
     checks: targets.map(({ id }, index) => {
       const { results = [], last } = facts.checks[index] ?? {};
       return { id, last: last === undefined ? undefined : results[last] };
@@ -147,14 +166,14 @@ const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string
 };
 
 /** The recorded content of one moment. */
-export type Written = {
+export type DecodedMoment = {
   readonly observations: readonly Observation[];
   readonly atMs: number;
   readonly changes: readonly ClusterEvent[];
   readonly actions: readonly Action[];
-  readonly rollouts: readonly WrittenRollout[];
+  readonly rollouts: readonly StoredRollout[];
   /** The console's own lag. Null means that it has ended, and undefined that it is unchanged. */
-  readonly lag: OwnLag | null | undefined;
+  readonly lag: ConsoleLag | null | undefined;
 };
 
 type Entries = Pick<z.infer<typeof momentSchema>, 't' | 'r' | 'u' | 'o'>;
@@ -182,26 +201,27 @@ const createObservationReader = (
   const repeatedResult = (index: number, atMs: number): Observation => {
     const check = targets[index]?.id;
     const result = check && results.get(check);
-    if (check === undefined || !result) throw new Unreadable('it repeats a result that it does not have');
+    if (check === undefined || !result)
+      throw new UnreadableRecording('it repeats a result that it does not have');
     return { kind: 'probe', check, result: { ...result, atMs } };
   };
   const repeatedSnapshot = (index: number, atMs: number, driftUs: number): Observation => {
     const node = nodes[index]?.name;
     const previous = node === undefined ? undefined : snapshots.get(node);
     if (node === undefined || previous?.monotonicMs === undefined) {
-      throw new Unreadable('it repeats a snapshot that it does not have');
+      throw new UnreadableRecording('it repeats a snapshot that it does not have');
     }
     const { monotonicMs } = previous;
     const nodeTimeMs = expectedMonotonicMs({ atMs: previous.atMs, monotonicMs }, atMs, driftUs);
     return { kind: 'units', node, snapshot: { ...previous, atMs, monotonicMs: nodeTimeMs } };
   };
   const decodeEntry = (entry: unknown): Observation => {
-    if (!Array.isArray(entry)) return checked(observationSchema, cleaned(entry));
+    if (!Array.isArray(entry)) return validateShape(observationSchema, sanitiseJson(entry));
     const [subject, delta] = entry as readonly unknown[];
-    if (typeof subject !== 'string') throw new Unreadable('an observation is about nothing');
-    const value = cleaned(changed(lastBySubject.get(subject), delta));
+    if (typeof subject !== 'string') throw new UnreadableRecording('an observation is about nothing');
+    const value = sanitiseJson(applyRecordedDelta(lastBySubject.get(subject), delta));
     lastBySubject.set(subject, value);
-    return remember(checked(observationSchema, value));
+    return remember(validateShape(observationSchema, value));
   };
   return ({ t: momentMs, r: resultRepeats, u: snapshotRepeats, o: otherEntries }) => {
     const repeats: Observation[] = [];
@@ -221,23 +241,38 @@ const createObservationReader = (
   };
 };
 
-/** Decodes the header and the initial state. This function and the returned ones throw `Unreadable` on bad input. */
-export const openFile = ([headerLine = '', stateLine = '']: readonly string[]) => {
-  const { topology, inventory, options, ...zone } = checked(headerSchema, cleaned(parseHeader(headerLine)));
-  const rawState = cleaned(parsed(stateLine));
-  const { atMs: nowMs, memory, events, actions, ...initialState } = checked(initialStateSchema, rawState);
+/** Decodes the header and the initial state. This function and the returned ones throw `UnreadableRecording` on bad input. */
+export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly string[]) => {
+  const { topology, inventory, options, ...zone } = validateShape(
+    headerSchema,
+    sanitiseJson(parseHeader(headerLine)),
+  );
+  const rawState = sanitiseJson(parseRecordedLine(stateLine));
+  const {
+    atMs: nowMs,
+    memory,
+    events,
+    actions,
+    ...initialState
+  } = validateShape(initialStateSchema, rawState);
   const targets = expectedTargets(topology, inventory);
   const facts = decodeFacts(initialState.facts, targets, inventory);
   const observed = { topology, inventory, options, facts, nowMs };
   // Only `memory` matters to the next evaluation, so the other fields can come from evaluating an empty cluster.
-  const emptyCluster = judge({
+  const emptyCluster = evaluateCluster({
     ...observed,
     inventory: { ...inventory, nodes: [] },
     facts: emptyFacts([], [], nowMs),
   });
   const cluster = clusterFromMemory(memory, emptyCluster);
-  const rollouts = withWritten([], initialState.rollouts.toReversed(), actions.toReversed());
-  const start: Recorded = { ...observed, timeZone: zoneIn(zone), cluster, events, rollouts };
+  const rollouts = applyStoredRollouts([], initialState.rollouts.toReversed(), actions.toReversed());
+  const start: RecordedConsoleState = {
+    ...observed,
+    timeZone: decodeTimeZone(zone),
+    cluster,
+    events,
+    rollouts,
+  };
   const readObservations = createObservationReader(facts, inventory, subjectsIn(rawState, targets));
   let rawMemory = (rawState as { readonly memory: unknown }).memory;
 
@@ -245,9 +280,10 @@ export const openFile = ([headerLine = '', stateLine = '']: readonly string[]) =
     /** The state before the first moment. */
     start,
     /** Returns the previous evaluation for the moment that follows the last one read. */
-    remembered: (): Cluster => clusterFromMemory(checked(memorySchema, cleaned(rawMemory)), emptyCluster),
+    previousEvaluation: (): Cluster =>
+      clusterFromMemory(validateShape(memorySchema, sanitiseJson(rawMemory)), emptyCluster),
     /** Must be called for each moment, oldest first, because each is stored as a delta. */
-    read: (line: string): Written => {
+    read: (line: string): DecodedMoment => {
       const {
         m: memoryDelta,
         l: lag,
@@ -255,14 +291,14 @@ export const openFile = ([headerLine = '', stateLine = '']: readonly string[]) =
         j: rawActions,
         p: rawRollouts,
         ...entries
-      } = checked(momentSchema, parsed(line));
-      if (memoryDelta !== undefined) rawMemory = changed(rawMemory, memoryDelta);
+      } = validateShape(momentSchema, parseRecordedLine(line));
+      if (memoryDelta !== undefined) rawMemory = applyRecordedDelta(rawMemory, memoryDelta);
       return {
         observations: readObservations(entries),
         atMs: entries.t,
-        changes: checked(eventsSchema, cleaned(rawEvents)),
-        actions: checked(initialStateSchema.shape.actions, cleaned(rawActions)),
-        rollouts: checked(initialStateSchema.shape.rollouts, cleaned(rawRollouts)),
+        changes: validateShape(eventsSchema, sanitiseJson(rawEvents)),
+        actions: validateShape(initialStateSchema.shape.actions, sanitiseJson(rawActions)),
+        rollouts: validateShape(initialStateSchema.shape.rollouts, sanitiseJson(rawRollouts)),
         lag,
       };
     },
@@ -275,10 +311,10 @@ const ownerSchema = z.object({
 
 /**
  * Identifies the cluster of a file from its header alone, which is fast. `owner` is the id of the cluster, or its name
- * if it has none. Throws `Unreadable` if the file is not a recording.
+ * if it has none. Throws `UnreadableRecording` if the file is not a recording.
  */
 export const ownerOf = ([headerLine = '']: readonly string[]) => {
-  const { cluster, id = cluster, nodes } = checked(ownerSchema, parseHeader(headerLine)).inventory;
+  const { cluster, id = cluster, nodes } = validateShape(ownerSchema, parseHeader(headerLine)).inventory;
   return { cluster: sanitiseLine(cluster), owner: sanitiseLine(id), nodes: nodes.length };
 };
 
@@ -300,13 +336,16 @@ const EVENTS_MARKER = ',"e":[';
 export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
   for (const line of lines.slice(2)) {
     if (!line.includes(EVENTS_MARKER)) continue;
-    const { e: rawEvents } = checked(momentSchema, parsed(line));
-    yield* checked(eventsSchema, cleaned(rawEvents)).toReversed();
+    const { e: rawEvents } = validateShape(momentSchema, parseRecordedLine(line));
+    yield* validateShape(eventsSchema, sanitiseJson(rawEvents)).toReversed();
   }
 }
 
 /** Returns the time of the last event before the file began; undefined if there was none. */
 export const lastChangeBefore = ([, stateLine = '{}']: readonly string[]): number | undefined => {
-  const { events } = checked(z.object({ events: z.array(z.unknown()).default([]) }), parsed(stateLine));
-  return events.length === 0 ? undefined : checked(eventSchema, events[0]).atMs;
+  const { events } = validateShape(
+    z.object({ events: z.array(z.unknown()).default([]) }),
+    parseRecordedLine(stateLine),
+  );
+  return events.length === 0 ? undefined : validateShape(eventSchema, events[0]).atMs;
 };

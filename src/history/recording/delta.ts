@@ -2,7 +2,7 @@
  * Describes how one JSON value differs from another, so that only what has changed is written. Pure. Names and values
  * are pairs, because a name such as `__proto__` would be lost as a property.
  */
-import { share } from '../../model/share.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -28,7 +28,7 @@ export const deltaOf = (before: unknown, after: unknown): Delta | undefined => {
   if (Array.isArray(before) !== Array.isArray(after)) return { v: after };
   const hasOtherLength = Array.isArray(before) && Array.isArray(after) && before.length !== after.length;
   if (hasOtherLength || !hasFields(before) || !hasFields(after)) {
-    return before !== undefined && share(before, after) === before ? undefined : { v: after };
+    return before !== undefined && reuseIfEqual(before, after) === before ? undefined : { v: after };
   }
   return fieldsDelta(before, after);
 };

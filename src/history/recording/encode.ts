@@ -7,8 +7,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { SLOWER_CHECK } from '../../diagnose/signals/delays.ts';
-import { readAnswer } from '../../facts/answer.ts';
 import { isRestartMessage } from '../../facts/crash-series.ts';
+import { interpretResponse } from '../../facts/health-response.ts';
 import { mayExplain } from '../../logs/error-line.ts';
 import { filterRecords } from '../../logs/records.ts';
 import type { Action } from '../../model/action.ts';
@@ -24,18 +24,24 @@ import type {
   PushedEvents,
   ServiceState,
 } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import { assessmentOf } from '../../model/lookup.ts';
 import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
-import { pick } from '../../model/pick.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import { share } from '../../model/share.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
-import type { Recorded } from './moment.ts';
-import { expectedMonotonicMs, knownSubjects, RESULTS, subjectOf, writtenRollout } from './moment.ts';
-import type { Memory, WrittenCheck } from './schema/facts.ts';
-import { writtenZone } from './zone.ts';
+import type { RecordedConsoleState } from './moment.ts';
+import {
+  expectedMonotonicMs,
+  lastObservationsBySubject,
+  RESULT_FIELDS,
+  subjectOf,
+  toStoredRollout,
+} from './moment.ts';
+import type { EvaluationMemory, StoredCheck } from './schema/facts.ts';
+import { encodeTimeZone } from './zone.ts';
 
 const INSTANCE_FIELDS = [
   'id',
@@ -61,7 +67,7 @@ const instanceMemory = (state: InstanceState, before: InstanceMemory | undefined
 
 const serviceMemory = (state: ServiceState) => ({
   ...pick(state, 'name', 'verdict', 'sinceMs', 'quorum', 'lastLeader'),
-  ...pick(state, 'primaries', 'lastRuns', 'placed', 'lacks', 'blockedBy', 'recovers'),
+  ...pick(state, 'primaries', 'lastRuns', 'placed', 'missingDependency', 'blockedBy', 'recovers'),
 });
 
 const nodeMemory = (state: NodeState) => ({
@@ -80,7 +86,7 @@ const memoryOf = (
     services: [...services.values()].map(serviceMemory),
     nodes: [...nodes.values()].map(nodeMemory),
     series,
-  }) satisfies Record<keyof Memory, unknown>;
+  }) satisfies Record<keyof EvaluationMemory, unknown>;
 
 const EVENTS_KEPT = 100;
 const ACTIONS_KEPT = 20;
@@ -93,8 +99,8 @@ const toJson = (value: unknown): string =>
 
 const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
-  const indexes: Partial<Record<(typeof RESULTS)[number], number>> = {};
-  for (const name of RESULTS) {
+  const indexes: Partial<Record<(typeof RESULT_FIELDS)[number], number>> = {};
+  for (const name of RESULT_FIELDS) {
     const result = facts[name];
     if (result === undefined) continue;
     if (!results.includes(result)) results.push(result);
@@ -109,7 +115,7 @@ const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
     failuresInRow,
     passesInRow,
     history: hasAlwaysPassed ? history.slice(-PASSES_KEPT) : history,
-  } satisfies Omit<WrittenCheck, 'results' | 'history'> & Record<string, unknown>;
+  } satisfies Omit<StoredCheck, 'results' | 'history'> & Record<string, unknown>;
 };
 
 /** Drops ordinary log lines: they are numerous, do not explain failures, and may contain private data. */
@@ -140,7 +146,8 @@ const LATENCY_FACTOR = 2;
 const LATENCY_MS = 20;
 
 const hasSimilarLatency = (before: ProbeResult, result: ProbeResult, { spec }: CheckTarget): boolean => {
-  const [previousMs, currentMs] = [before.phases.totalMs, result.phases.totalMs];
+  const previousMs = before.phases.totalMs;
+  const currentMs = result.phases.totalMs;
   const limitMs = spec.slowMs ?? DEFAULT_SLOW_MS;
   if (previousMs > limitMs || currentMs > limitMs) return false;
   return (
@@ -156,17 +163,17 @@ const hasSameOutcome = (before: ProbeResult, result: ProbeResult): boolean =>
     before.certificate === result.certificate &&
     before.fromNode === result.fromNode &&
     before.insecure === result.insecure) ||
-  deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, answer: before.answer }) ===
+  deltaOf(before, { ...result, atMs: before.atMs, phases: before.phases, response: before.response }) ===
     undefined;
 
 /** True if the result repeats the previous one. The response's text may differ if it parses to the same values. */
 const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
   if (!hasSameOutcome(before, result) || !hasSimilarLatency(before, result, target)) return false;
-  if (share(before.answer, result.answer) === before.answer) return true;
-  if (!result.ok || !before.ok || !isDeepStrictEqual(serversOf(before.answer), serversOf(result.answer)))
+  if (reuseIfEqual(before.response, result.response) === before.response) return true;
+  if (!result.ok || !before.ok || !isDeepStrictEqual(serversOf(before.response), serversOf(result.response)))
     return false;
-  const reading = readAnswer(target.spec, before);
-  return share(reading, readAnswer(target.spec, result)) === reading;
+  const reading = interpretResponse(target.spec, before);
+  return reuseIfEqual(reading, interpretResponse(target.spec, result)) === reading;
 };
 
 /** Returns the drift of the node's clock in µs if the snapshot repeats the previous one, and otherwise undefined. */
@@ -177,13 +184,13 @@ const driftIfRepeated = (before: NodeUnits, snapshot: NodeUnits): number | undef
   const driftUs = Math.round((monotonicMs - expectedMonotonicMs(previousTimes, atMs, 0)) * 1000);
   if (expectedMonotonicMs(previousTimes, atMs, driftUs) !== monotonicMs) return undefined;
   // Equal units are found faster as a whole than field by field.
-  const units = share(before.units, snapshot.units);
+  const units = reuseIfEqual(before.units, snapshot.units);
   return deltaOf(before, { ...snapshot, ...previousTimes, units }) === undefined ? driftUs : undefined;
 };
 
-const withoutOutput = ({ wordsToKeep, ...action }: Action): Action => ({
+const withoutOutput = ({ storedMessage, ...action }: Action): Action => ({
   ...action,
-  words: wordsToKeep ?? action.words,
+  message: storedMessage ?? action.message,
 });
 
 /** True if the action has changed in more than the seconds in its text. */
@@ -199,7 +206,7 @@ const hasActionChanged = (action: Action, stored: Action | undefined): boolean =
 const hasProgressed = (rollout: Rollout, stored: Rollout | undefined): boolean =>
   rollout !== stored &&
   !singlePlanOf(rollout.plan) &&
-  !isDeepStrictEqual(writtenRollout(rollout, true), stored && writtenRollout(stored, true));
+  !isDeepStrictEqual(toStoredRollout(rollout, true), stored && toStoredRollout(stored, true));
 
 /** True if the clock was set back: the order of all observations then matters. */
 const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Observation[]): boolean =>
@@ -241,7 +248,7 @@ const addInFull = (moment: EncodedMoment, observation: Observation): void => {
 /**
  * Returns a function that encodes the observations of each moment, relative to this initial state and earlier moments.
  */
-const createObservationEncoder = ({ facts, inventory }: Recorded) => {
+const createObservationEncoder = ({ facts, inventory }: RecordedConsoleState) => {
   /** For each check: its index, its last result that was not a repeat, and the number of that moment. */
   const checks = new Map(
     [...facts.checks.values()].map(({ target, last }, index) => [
@@ -250,7 +257,7 @@ const createObservationEncoder = ({ facts, inventory }: Recorded) => {
     ]),
   );
   const nodeIndexes = new Map(inventory.nodes.map(({ name }, index) => [name, index]));
-  const lastBySubject = knownSubjects({
+  const lastBySubject = lastObservationsBySubject({
     checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
     units: facts.units,
   });
@@ -314,7 +321,7 @@ const createObservationEncoder = ({ facts, inventory }: Recorded) => {
 export type Encoder = ReturnType<typeof beginFile>['encoder'];
 
 /** Starts a file with the complete state, so that it can be read alone. Returns the first two lines and an encoder. */
-export const beginFile = (state: Recorded) => {
+export const beginFile = (state: RecordedConsoleState) => {
   const { topology, inventory, options, facts, cluster, events, nowMs, timeZone } = state;
   const actions = actionsOf(state.rollouts);
   const rollouts = state.rollouts.filter(({ plan }) => !singlePlanOf(plan)).slice(0, ROLLOUTS_KEPT);
@@ -333,13 +340,17 @@ export const beginFile = (state: Recorded) => {
     actions: actions
       .filter(({ part }, index) => index < ACTIONS_KEPT || storedRollouts.has(part?.rollout ?? ''))
       .map(withoutOutput),
-    rollouts: rollouts.map((rollout) => writtenRollout(rollout, false)),
+    rollouts: rollouts.map((rollout) => toStoredRollout(rollout, false)),
   };
   return {
-    lines: `${toJson({ ...header, ...writtenZone(timeZone, nowMs) })}\n${toJson(initialState)}\n`,
+    lines: `${toJson({ ...header, ...encodeTimeZone(timeZone, nowMs) })}\n${toJson(initialState)}\n`,
     encoder: {
       /** Returns the line for one moment. `before` is the state to which these observations were added. */
-      moment: (observations: readonly Observation[], before: Recorded, after: Recorded): string => {
+      moment: (
+        observations: readonly Observation[],
+        before: RecordedConsoleState,
+        after: RecordedConsoleState,
+      ): string => {
         const lastSeq = before.events[0]?.seq ?? 0;
         const newEvents =
           after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
@@ -351,7 +362,7 @@ export const beginFile = (state: Recorded) => {
           hasProgressed(rollout, storedRollouts.get(rollout.id)),
         );
         const progress = changedRollouts.map((rollout) =>
-          writtenRollout(rollout, storedRollouts.has(rollout.id)),
+          toStoredRollout(rollout, storedRollouts.has(rollout.id)),
         );
         for (const rollout of changedRollouts) storedRollouts.set(rollout.id, rollout);
         const hasLagChanged = after.options.lag !== lag;

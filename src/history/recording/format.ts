@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 
 export const FORMAT = 'plasmatop recording';
 /** Increased whenever an older reader would misread a new file. */
-export const VERSION = 3;
+export const VERSION = 4;
 
 /** The longest time that one file covers. Seeking replays one file from its beginning, so files are kept short. */
 export const FILE_MS = 300_000;
@@ -34,9 +34,9 @@ export const readFileName = (name: string): FileName | undefined => {
   return Number.isNaN(startMs) ? undefined : { startMs, writer, number: Number(number) };
 };
 
-export type File = FileName & { readonly path: string };
+export type RecordingFile = FileName & { readonly path: string };
 
-export const recordedFiles = (paths: readonly string[]): readonly File[] =>
+export const recordedFiles = (paths: readonly string[]): readonly RecordingFile[] =>
   paths.flatMap((path) => {
     const name = readFileName(basename(path));
     return name === undefined ? [] : [{ ...name, path }];

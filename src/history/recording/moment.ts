@@ -10,10 +10,10 @@ import type { Cluster, ClusterEvent, ObservedCluster } from '../../model/cluster
 import type { Observation } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
-import type { WrittenRollout } from './schema/facts.ts';
+import type { StoredRollout } from './schema/facts.ts';
 
 /** The parts of the console's state that are recorded. */
-export type Recorded = ObservedCluster & {
+export type RecordedConsoleState = ObservedCluster & {
   readonly cluster: Cluster;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
@@ -24,7 +24,7 @@ export type Recorded = ObservedCluster & {
 };
 
 /** A moment of a recording, evaluated again. */
-export type Moment = Recorded & {
+export type Moment = RecordedConsoleState & {
   /** The observations since the moment before. */
   readonly observations: readonly Observation[];
   /** The changes since the moment before, newest first; `events` has them, too. */
@@ -32,7 +32,7 @@ export type Moment = Recorded & {
 };
 
 const KINDS_STORED_IN_FULL: readonly Observation['kind'][] = [
-  'link',
+  'connection',
   'conditions',
   'unit',
   'job-end',
@@ -52,7 +52,7 @@ export const subjectOf = (observation: Observation): string | undefined => {
 };
 
 /** Returns the newest observation of each subject in the facts. The first deltas of a file refer to these. */
-export const knownSubjects = (facts: {
+export const lastObservationsBySubject = (facts: {
   readonly checks: Iterable<{ readonly id: string; readonly last?: unknown }>;
   readonly units: Iterable<readonly [string, unknown]>;
 }): Map<string, unknown> => {
@@ -66,7 +66,7 @@ export const knownSubjects = (facts: {
 };
 
 /** The fields of `CheckFacts` that hold a result. Often they all hold the same one, which is stored only once. */
-export const RESULTS = ['last', 'lastOk', 'lastAnswer', 'firstFailure', 'lastFailure'] as const;
+export const RESULT_FIELDS = ['last', 'lastOk', 'lastResponse', 'firstFailure', 'lastFailure'] as const;
 
 /** Extrapolates the node's monotonic clock from a snapshot to `atMs`, plus a drift. Returns ms, rounded to µs. */
 export const expectedMonotonicMs = (
@@ -76,12 +76,12 @@ export const expectedMonotonicMs = (
 ): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + driftUs) / 1000;
 
 /** Converts a rollout to its stored form. With `isPlanStored`, the plan is omitted because it was written before. */
-export const writtenRollout = (rollout: Rollout, isPlanStored: boolean): WrittenRollout => {
+export const toStoredRollout = (rollout: Rollout, isPlanStored: boolean): StoredRollout => {
   const { plan, steps, ...fields } = rollout;
   const stepIndexes = new Map(plan.steps.map((step, index) => [targetName(step.plan.target), index]));
   return {
     ...fields,
-    ...(!isPlanStored && { plan: plan as WrittenRollout['plan'] }),
+    ...(!isPlanStored && { plan: plan as StoredRollout['plan'] }),
     steps: steps.map((step) => ({
       place: stepIndexes.get(targetName(step.plan.target)) ?? -1,
       role: step.role,
@@ -91,9 +91,9 @@ export const writtenRollout = (rollout: Rollout, isPlanStored: boolean): Written
 };
 
 /** Applies recorded rollouts and actions to the known rollouts. The result is newest first. */
-export const withWritten = (
+export const applyStoredRollouts = (
   previousRollouts: readonly Rollout[],
-  storedRollouts: readonly WrittenRollout[],
+  storedRollouts: readonly StoredRollout[],
   actions: readonly Action[],
 ): readonly Rollout[] => {
   let rollouts = previousRollouts;

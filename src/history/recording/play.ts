@@ -1,33 +1,33 @@
 /** Replays a recording by evaluating its moments again. Pure. */
 
-import { judge } from '../../diagnose/judge.ts';
-import { observe } from '../../facts/fold-facts.ts';
-import type { JudgeOptions } from '../../model/cluster.ts';
-import { openFile, timeIn, type Written } from './decode.ts';
-import { type Moment, type Recorded, withWritten } from './moment.ts';
+import { evaluateCluster } from '../../diagnose/evaluate.ts';
+import { applyObservations } from '../../facts/fold-facts.ts';
+import type { EvaluationOptions } from '../../model/cluster.ts';
+import { createFileDecoder, type DecodedMoment, timeIn } from './decode.ts';
+import { applyStoredRollouts, type Moment, type RecordedConsoleState } from './moment.ts';
 
 const EVENTS_KEPT = 1000;
 
-const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
+const withLag = (options: EvaluationOptions, lag: DecodedMoment['lag']): EvaluationOptions => {
   if (lag === undefined) return options;
   const { lag: _, ...otherOptions } = options;
   return lag === null ? otherOptions : { ...otherOptions, lag };
 };
 
 /** Adds the contents of these moments to the state, without evaluating it. */
-const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
+const advance = (state: RecordedConsoleState, moments: readonly DecodedMoment[]): RecordedConsoleState => {
   const changes = moments.toReversed().flatMap((moment) => moment.changes);
   return {
     ...state,
     nowMs: moments.at(-1)?.atMs ?? state.nowMs,
-    facts: observe(
+    facts: applyObservations(
       state.facts,
       moments.flatMap((moment) => moment.observations),
     ),
     options: moments.reduce((options, { lag }) => withLag(options, lag), state.options),
     events: changes.length === 0 ? state.events : [...changes, ...state.events].slice(0, EVENTS_KEPT),
     rollouts: moments.reduce(
-      (rollouts, moment) => withWritten(rollouts, moment.rollouts, moment.actions),
+      (rollouts, moment) => applyStoredRollouts(rollouts, moment.rollouts, moment.actions),
       state.rollouts,
     ),
   };
@@ -42,19 +42,19 @@ export function* momentsOf(
   lines: readonly string[],
   fromMs: number = Number.NEGATIVE_INFINITY,
 ): Generator<Moment> {
-  const { start, read, remembered } = openFile(lines);
+  const { start, read, previousEvaluation } = createFileDecoder(lines);
   const momentLines = lines.slice(2);
   const firstIndex = momentLines.findIndex((line) => !(timeIn(line) < fromMs));
   if (firstIndex === -1) return;
   let state = start;
   if (firstIndex > 0) {
     state = advance(state, momentLines.slice(0, firstIndex).map(read));
-    state = { ...state, cluster: remembered() };
+    state = { ...state, cluster: previousEvaluation() };
   }
   for (const line of momentLines.slice(firstIndex)) {
     const moment = read(line);
     state = advance(state, [moment]);
-    state = { ...state, cluster: judge({ ...state, previous: state.cluster }) };
+    state = { ...state, cluster: evaluateCluster({ ...state, previous: state.cluster }) };
     if (moment.atMs < fromMs) continue;
     yield { ...state, observations: moment.observations, changes: moment.changes };
   }

@@ -4,9 +4,17 @@ import type { ClusterEvent } from '../../model/cluster.ts';
 import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
 import { fileName, recordedFiles } from './format.ts';
 import type { Moment } from './moment.ts';
-import { Unreadable } from './parse.ts';
+import { UnreadableRecording } from './parse.ts';
 import { momentsOf } from './play.ts';
-import { type Endings, filesIn, linesOf, reasonOf, type Span, spansOf, writersOf } from './spans.ts';
+import {
+  type FileSummaryCache,
+  filesIn,
+  readRecordingLines,
+  reasonOf,
+  type Span,
+  spansOf,
+  writersOf,
+} from './spans.ts';
 
 export type Range = {
   readonly fromMs?: number;
@@ -28,7 +36,7 @@ export type Recording = {
   /** Returns the last moment that is not later than this time; undefined before the first one. */
   readonly at: (atMs: number) => Promise<Moment | undefined>;
   /** The changes until this time, newest first. */
-  readonly changesBack: (atMs: number) => AsyncGenerator<ClusterEvent>;
+  readonly changesNewestFirst: (atMs: number) => AsyncGenerator<ClusterEvent>;
   /** Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is evaluated. */
   readonly changes: (range?: Range) => AsyncGenerator<ClusterEvent>;
 };
@@ -45,18 +53,18 @@ const notFoundText = (paths: readonly string[]): string => {
 
 export type OpenOptions = {
   /** A cache that makes it faster to open the same files again. */
-  readonly known?: Endings;
+  readonly cache?: FileSummaryCache;
   /** Files that begin after this time are ignored, unless there are no others: the clock was wrong for them. */
   readonly nowMs?: number;
 };
 
 /**
- * Opens these files, or all files of these directories. Throws `Unreadable` with the reason if none of them can be read,
+ * Opens these files, or all files of these directories. Throws `UnreadableRecording` with the reason if none of them can be read,
  * or if they belong to several clusters.
  */
 export const openRecording = async (
   paths: readonly string[],
-  { known = new Map(), nowMs = Number.POSITIVE_INFINITY }: OpenOptions = {},
+  { cache = new Map(), nowMs = Number.POSITIVE_INFINITY }: OpenOptions = {},
 ): Promise<Recording> => {
   const problems: string[] = [];
   const reportProblem = (path: string, reason: string): void => {
@@ -65,23 +73,25 @@ export const openRecording = async (
   };
   const files = (await Promise.all(paths.map(filesIn))).flat();
   const pastFiles = recordedFiles(files).flatMap(({ path, startMs }) => (startMs > nowMs ? [] : path));
-  const writers = await writersOf(pastFiles.length > 0 ? pastFiles : files, known, reportProblem);
+  const writers = await writersOf(pastFiles.length > 0 ? pastFiles : files, cache, reportProblem);
   if (pastFiles.length > 0 && pastFiles.length < recordedFiles(files).length) {
     problems.push('some files begin later than now: the clock of this host was wrong, or is');
   }
   const [newestWriter] = writers.toSorted((one, other) => other.endMs - one.endMs);
-  if (newestWriter === undefined) throw new Unreadable(problems[0] ?? notFoundText(paths));
+  if (newestWriter === undefined) throw new UnreadableRecording(problems[0] ?? notFoundText(paths));
   const { cluster, owner } = newestWriter;
   const other = writers.find((writer) => writer.owner !== owner)?.cluster;
   if (other !== undefined) {
-    throw new Unreadable(`they belong to several clusters, ${cluster} and ${other}: name the files of one`);
+    throw new UnreadableRecording(
+      `they belong to several clusters, ${cluster} and ${other}: name the files of one`,
+    );
   }
   const spans = spansOf(writers);
 
-  let cachedFile: { readonly path: string; readonly read: ReturnType<typeof linesOf> } | undefined;
+  let cachedFile: { readonly path: string; readonly read: ReturnType<typeof readRecordingLines> } | undefined;
   /** Caches the last file, because seeking first finds a time in a file and then reads a moment from the same file. */
-  const readCached = (path: string): ReturnType<typeof linesOf> => {
-    if (cachedFile?.path !== path) cachedFile = { path, read: linesOf(path) };
+  const readCached = (path: string): ReturnType<typeof readRecordingLines> => {
+    if (cachedFile?.path !== path) cachedFile = { path, read: readRecordingLines(path) };
     return cachedFile.read;
   };
 
@@ -96,7 +106,7 @@ export const openRecording = async (
     try {
       for (const moment of momentsOf(lines, Math.max(fromMs, afterMs))) {
         const { id = moment.inventory.cluster } = moment.inventory;
-        if (id !== owner) throw new Unreadable('it belongs to another cluster');
+        if (id !== owner) throw new UnreadableRecording('it belongs to another cluster');
         if (moment.nowMs > untilMs) break;
         if (moment.nowMs > afterMs) yield moment;
       }
@@ -162,7 +172,7 @@ export const openRecording = async (
       }
       return undefined;
     },
-    changesBack: async function* (atMs) {
+    changesNewestFirst: async function* (atMs) {
       let quietPeriod: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;
       for (const span of spans.toReversed()) {
         if (span.afterMs >= atMs) continue;

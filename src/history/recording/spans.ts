@@ -7,8 +7,8 @@ import { constants, createGunzip } from 'node:zlib';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { ownerOf, timesIn } from './decode.ts';
-import { FILE_MS, type File, recordedFiles } from './format.ts';
-import { Unreadable } from './parse.ts';
+import { FILE_MS, type RecordingFile, recordedFiles } from './format.ts';
+import { UnreadableRecording } from './parse.ts';
 
 /** A limit against gzip bombs. It is more than a console writes into one file. */
 const MAX_FILE_BYTES = 512 * 1024 * 1024;
@@ -20,7 +20,7 @@ const CHUNK_BYTES = 1024 * 1024;
 type Lines = { readonly lines: readonly string[]; readonly problem?: string };
 
 /** Unpacks a file, which may be truncated, damaged or foreign. Never rejects. */
-export const linesOf = async (path: string): Promise<Lines> => {
+export const readRecordingLines = async (path: string): Promise<Lines> => {
   const chunks: Buffer[] = [];
   let size = 0;
   let problem: string | undefined;
@@ -32,7 +32,7 @@ export const linesOf = async (path: string): Promise<Lines> => {
     for await (const chunk of file.pipe(gunzip)) {
       chunks.push(chunk as Buffer);
       size += (chunk as Buffer).length;
-      if (size > MAX_FILE_BYTES) throw new Unreadable('it is too large');
+      if (size > MAX_FILE_BYTES) throw new UnreadableRecording('it is too large');
     }
   } catch (error) {
     problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or not a recording' : reasonIn(error);
@@ -64,17 +64,20 @@ type FileSummary = ReturnType<typeof ownerOf> & { readonly size: number; readonl
  * Caches the ending of each console's last file, by path. A host with many operators has hundreds of such files, and
  * most of them never change again.
  */
-export type Endings = Map<string, FileSummary>;
+export type FileSummaryCache = Map<string, FileSummary>;
 
 /** One console, and its files in the order in which it wrote them. */
-export type Writer = Omit<FileSummary, 'size'> & { readonly files: readonly File[] };
+export type Writer = Omit<FileSummary, 'size'> & { readonly files: readonly RecordingFile[] };
 
-const summariseFile = async ({ path, startMs }: File, cache: Endings): Promise<FileSummary> => {
+const summariseFile = async (
+  { path, startMs }: RecordingFile,
+  cache: FileSummaryCache,
+): Promise<FileSummary> => {
   const { size } = await stat(path);
   const cached = cache.get(path);
   if (cached?.size === size) return cached;
-  const { lines, problem = 'it is empty' } = await linesOf(path);
-  if (lines.length === 0) throw new Unreadable(problem);
+  const { lines, problem = 'it is empty' } = await readRecordingLines(path);
+  if (lines.length === 0) throw new UnreadableRecording(problem);
   const summary = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
   cache.set(path, summary);
   return summary;
@@ -85,7 +88,7 @@ export const reasonOf = (error: unknown): string => sanitiseLine(reasonIn(error)
 /** Finds the consoles that wrote these files. `reportProblem` is called for each file that cannot be read. */
 export const writersOf = async (
   paths: readonly string[],
-  cache: Endings,
+  cache: FileSummaryCache,
   reportProblem: (path: string, reason: string) => void,
 ): Promise<readonly Writer[]> => {
   const writers: Writer[] = [];

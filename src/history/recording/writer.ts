@@ -9,8 +9,16 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Observation } from '../../model/observation.ts';
 import { beginFile, type Encoder } from './encode.ts';
 import { FILE_MS, fileName } from './format.ts';
-import type { Recorded } from './moment.ts';
-import { createDirectory, deleteOldest, hasRoom, isFullDisk, newestNumber, prune, remove } from './space.ts';
+import type { RecordedConsoleState } from './moment.ts';
+import {
+  createDirectory,
+  deleteOldest,
+  hasRoom,
+  isFullDisk,
+  newestNumber,
+  prune,
+  remove,
+} from './retention.ts';
 
 /** No file takes more than this share of the space. */
 const MAX_FILE_SHARE = 1 / 20;
@@ -30,7 +38,7 @@ export type RecorderOptions = {
   /** Called once if nothing more can be written, with the reason. */
   readonly onStopped: (reason: string) => void;
   /** Called with a sentence for the operator when the disk is full, and when recording resumes. */
-  readonly onNews: (text: string) => void;
+  readonly onNotice: (text: string) => void;
 };
 
 export type Recorder = ReturnType<typeof createRecorder>;
@@ -54,7 +62,7 @@ type FullDiskState = {
 
 /** Creates a recorder that writes nothing before the first moment. */
 export const createRecorder = (options: RecorderOptions) => {
-  const { directory, limits, clock, pid, onStopped, onNews } = options;
+  const { directory, limits, clock, pid, onStopped, onNotice } = options;
   const writer = `${pid}-${Math.floor(clock.now()).toString(36)}`;
   let lastFileNumber = Promise.resolve(0);
   let file: OpenFile | undefined;
@@ -79,7 +87,8 @@ export const createRecorder = (options: RecorderOptions) => {
 
   /** Returns a number higher than that of every existing file, and of every file that this writer has begun. */
   const nextNumber = (): Promise<number> => {
-    const [lastUsed, newestOnDisk] = [lastFileNumber, newestNumber(directory).catch(() => 0)];
+    const lastUsed = lastFileNumber;
+    const newestOnDisk = newestNumber(directory).catch(() => 0);
     lastFileNumber = Promise.all([lastUsed, newestOnDisk]).then((numbers) => Math.max(...numbers) + 1);
     return lastFileNumber;
   };
@@ -92,10 +101,10 @@ export const createRecorder = (options: RecorderOptions) => {
     fullDisk.nextCheckAtMs = clock.monotonic() + DISK_CHECK_MS;
     if (isFirst && (await deleteOldest(directory, clock)) && (await hasRoom(directory))) {
       fullDisk.hasRoom = true;
-      onNews('the disk is full: the oldest recordings were deleted');
+      onNotice('the disk is full: the oldest recordings were deleted');
     } else if (!fullDisk.isWaiting) {
       fullDisk.isWaiting = true;
-      onNews('the disk is full: recording waits until there is space');
+      onNotice('the disk is full: recording waits until there is space');
     }
   };
   /** Shared, because two files can hit the full disk at once: the one that is being closed, and the next. */
@@ -112,7 +121,7 @@ export const createRecorder = (options: RecorderOptions) => {
     if (fullDisk === undefined) return false;
     if (file !== undefined) {
       if (clock.now() - file.startMs < DISK_CHECK_MS) return false;
-      if (fullDisk.isWaiting) onNews('there is space again: recording continues');
+      if (fullDisk.isWaiting) onNotice('there is space again: recording continues');
       fullDisk = undefined;
       return false;
     }
@@ -146,7 +155,7 @@ export const createRecorder = (options: RecorderOptions) => {
   };
 
   /** Starts a new file. `startMs` is the time of its first moment, which is a little earlier than now. */
-  const startFile = (state: Recorded, startMs: number): OpenFile => {
+  const startFile = (state: RecordedConsoleState, startMs: number): OpenFile => {
     file?.gzip.end();
     // Each line can be read as soon as it is written, also after the process was killed.
     const gzip = createGzip({ flush: constants.Z_SYNC_FLUSH });
@@ -160,7 +169,7 @@ export const createRecorder = (options: RecorderOptions) => {
 
   let lastRecordedCluster: Cluster | undefined;
   /** True if the file has reached its age or size limit, the configuration has changed, or moments were skipped. */
-  const needsNewFile = ({ startMs, stream }: OpenFile, { cluster }: Recorded): boolean => {
+  const needsNewFile = ({ startMs, stream }: OpenFile, { cluster }: RecordedConsoleState): boolean => {
     const ageMs = clock.now() - startMs;
     return (
       cluster !== lastRecordedCluster ||
@@ -172,7 +181,11 @@ export const createRecorder = (options: RecorderOptions) => {
 
   return {
     /** Records one moment. `before`: the state to which these observations were added. */
-    record: (observations: readonly Observation[], before: Recorded, after: Recorded): void => {
+    record: (
+      observations: readonly Observation[],
+      before: RecordedConsoleState,
+      after: RecordedConsoleState,
+    ): void => {
       if (isStopped || isFull()) return;
       if (file === undefined || needsNewFile(file, before)) file = startFile(before, after.nowMs);
       lastRecordedCluster = after.cluster;

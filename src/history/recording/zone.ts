@@ -6,12 +6,12 @@ import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
 export const zoneSchema = z.object({ utcOffsetMinutes: z.number(), timeZone: z.string().optional() });
 type StoredZone = z.output<typeof zoneSchema>;
 
-export const writtenZone = (zone: TimeZone, atMs: number): StoredZone => ({
+export const encodeTimeZone = (zone: TimeZone, atMs: number): StoredZone => ({
   utcOffsetMinutes: offsetAt(atMs, zone),
   ...(typeof zone === 'string' && { timeZone: zone }),
 });
 
-export const zoneIn = ({ utcOffsetMinutes, timeZone }: StoredZone): TimeZone => {
+export const decodeTimeZone = ({ utcOffsetMinutes, timeZone }: StoredZone): TimeZone => {
   const zone = timeZone ?? utcOffsetMinutes;
   try {
     offsetAt(0, zone);

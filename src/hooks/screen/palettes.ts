@@ -19,7 +19,7 @@ export type Palette = {
 
 /** The colours of the selected row. Without `hues`, those of the palette stay. */
 type SelectionColors = {
-  readonly ground: Color;
+  readonly background: Color;
   readonly text: Color;
   readonly muted: Color;
   readonly hues?: Palette['hues'];
@@ -36,8 +36,16 @@ const HUES_ON_DARK: Palette['hues'] = {
   down: ['#ff875f', 209],
 };
 
-export const SELECTED: SelectionColors = { ground: ['#3a3a3a', 237], text: WHITE, muted: ['#c6c6c6', 251] };
-const SELECTED_LIGHT: SelectionColors = { ground: ['#e4e4e4', 254], text: BLACK, muted: ['#585858', 240] };
+export const SELECTED: SelectionColors = {
+  background: ['#3a3a3a', 237],
+  text: WHITE,
+  muted: ['#c6c6c6', 251],
+};
+const SELECTED_LIGHT: SelectionColors = {
+  background: ['#e4e4e4', 254],
+  text: BLACK,
+  muted: ['#585858', 240],
+};
 
 export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   /** Hues near Okabe and Ito's, of medium lightness: the contrast is at least 3:1 both on white and on black. */
@@ -85,14 +93,18 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   },
 };
 
-export type Ground = { readonly ground: Color; readonly text: Color; readonly basic: ForegroundColorName };
+export type BannerColors = {
+  readonly background: Color;
+  readonly text: Color;
+  readonly basic: ForegroundColorName;
+};
 
 /** Marks the time of a recording, so that nobody takes the past for the present. No banner has this colour. */
-export const PAST: Ground = { ground: ['#005f5f', 23], text: WHITE, basic: 'cyan' };
+export const PAST: BannerColors = { background: ['#005f5f', 23], text: WHITE, basic: 'cyan' };
 
 /** Text and background of a banner. They are the same in every theme, because a banner draws both. */
-export const BANNERS: Readonly<Record<'red' | 'orange' | 'yellow', Ground>> = {
-  red: { ground: ['#af0000', 124], text: WHITE, basic: 'red' },
-  orange: { ground: ['#ff8700', 208], text: BLACK, basic: 'redBright' },
-  yellow: { ground: ['#ffd700', 220], text: BLACK, basic: 'yellow' },
+export const BANNERS: Readonly<Record<'red' | 'orange' | 'yellow', BannerColors>> = {
+  red: { background: ['#af0000', 124], text: WHITE, basic: 'red' },
+  orange: { background: ['#ff8700', 208], text: BLACK, basic: 'redBright' },
+  yellow: { background: ['#ffd700', 220], text: BLACK, basic: 'yellow' },
 };

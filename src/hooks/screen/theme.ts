@@ -4,8 +4,8 @@ import type { ThemeName } from '../../model/appearance.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import {
   BANNERS,
+  type BannerColors,
   type Color,
-  type Ground,
   type Hue,
   PALETTES,
   PAST,
@@ -54,7 +54,7 @@ export type Theme = {
   readonly ascii: boolean;
   readonly isUtf8: boolean;
   /** The terminal can draw a coloured or inverse background. */
-  readonly hasGrounds: boolean;
+  readonly hasBackgrounds: boolean;
   readonly symbols: Symbols;
   readonly glyph: (verdict: Verdict) => string;
   readonly border: NonNullable<BoxProps['borderStyle']>;
@@ -129,7 +129,7 @@ type ToneSpec = {
   /** Less important than other text. */
   readonly muted?: true;
   /** A background and text colour, which are the same in every theme. */
-  readonly ground?: Ground;
+  readonly bannerColors?: BannerColors;
   readonly bold?: true;
   readonly inverse?: true;
   readonly underline?: true;
@@ -142,7 +142,7 @@ const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   key: { hue: 'starting', bold: true },
   flag: { bold: true },
   alarm: { hue: 'down', bold: true, inverse: true },
-  past: { ground: PAST },
+  past: { bannerColors: PAST },
   cursor: { inverse: true },
   'cursor-match': { inverse: true, bold: true, underline: true },
   column: { muted: true },
@@ -153,9 +153,9 @@ const TONE_SPECS: Readonly<Record<Tone, ToneSpec>> = {
   down: { hue: 'down', bold: true },
   blocked: { muted: true },
   unknown: { muted: true },
-  'banner-red': { ground: BANNERS.red },
-  'banner-orange': { ground: BANNERS.orange },
-  'banner-yellow': { ground: BANNERS.yellow },
+  'banner-red': { bannerColors: BANNERS.red },
+  'banner-orange': { bannerColors: BANNERS.orange },
+  'banner-yellow': { bannerColors: BANNERS.yellow },
 };
 
 const hasExactColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
@@ -165,18 +165,18 @@ const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string |
   ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
 
 /** With 16 colours, a background is drawn as inverse text, as only the terminal knows which colours contrast. */
-const backgroundStyle = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
+const backgroundStyle = (mode: ColorMode, { background, text, basic }: BannerColors): TextStyle =>
   hasExactColors(mode)
-    ? { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text), bold: true }
-    : { color: colorIn(mode, ground, basic), inverse: true, bold: true };
+    ? { backgroundColor: colorIn(mode, background), color: colorIn(mode, text), bold: true }
+    : { color: colorIn(mode, background, basic), inverse: true, bold: true };
 
 const styleOf = (
   mode: ColorMode,
   palette: Palette,
-  { hue, muted, ground, ...attributes }: ToneSpec,
+  { hue, muted, bannerColors, ...attributes }: ToneSpec,
 ): TextStyle => {
   if (mode === 'none') return {};
-  if (ground !== undefined) return backgroundStyle(mode, ground);
+  if (bannerColors !== undefined) return backgroundStyle(mode, bannerColors);
   if (muted !== true)
     return { ...attributes, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
   return palette.muted !== undefined && hasExactColors(mode)
@@ -194,8 +194,8 @@ const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => 
     // The bar itself is inverse here, so an inverse tone stands out by inverting it again.
     return stylesBy((spec) => (spec.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
   }
-  const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
-  const plain = { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text) };
+  const { background, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
+  const plain = { backgroundColor: colorIn(mode, background), color: colorIn(mode, text) };
   return stylesBy((spec) => {
     const toneStyle = styleOf(mode, { ...palette, hues, muted }, spec);
     return { ...plain, ...toneStyle, color: toneStyle.color ?? plain.color };
@@ -209,7 +209,7 @@ export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: T
   const theme: Theme = {
     ascii,
     isUtf8,
-    hasGrounds: color !== 'none',
+    hasBackgrounds: color !== 'none',
     symbols: ascii ? ASCII : UNICODE,
     glyph: (verdict) => GLYPHS[verdict][ascii ? 1 : 0],
     border: ascii ? 'classic' : 'round',

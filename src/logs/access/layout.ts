@@ -141,7 +141,8 @@ const variantsOf = (tokens: readonly Token[]): readonly (readonly Token[])[] => 
 const stepsAround = (tokens: readonly Token[], pivot: number): readonly string[] => {
   const literalAt = (at: number): string => (isField(tokens[at]) ? '' : `${tokens[at] ?? ''}`);
   const fields = [...tokens.entries()].flatMap(([at, token]) => (isField(token) ? { ...token, at } : []));
-  const [start, end] = [literalAt(0), literalAt(tokens.length - 1)];
+  const start = literalAt(0);
+  const end = literalAt(tokens.length - 1);
   const fromLeft = fields.filter(({ at }) => at < pivot);
   const fromRight = fields.filter(({ at }) => at > pivot).toReversed();
   return [
@@ -171,20 +172,25 @@ const pivotsOf = (tokens: readonly Token[], joinsLists: boolean): readonly numbe
 };
 
 /** Texts by which the lines of a format are recognised or marked. */
-export type Signs = {
+export type LineMarkers = {
   /** Each line contains this text. */
   readonly contains?: string | undefined;
   /** No line contains this text. */
-  readonly lacks?: string | undefined;
+  readonly excludes?: string | undefined;
   /** By text: the letter that becomes the flags of the lines that contain it. The letter `i` means "do not count". */
   readonly flags?: Readonly<Record<string, string>> | undefined;
   /** Programs also use the format to log their errors, whose messages are needed as text. */
   readonly mayOmitSuccesses?: boolean | undefined;
 };
 
-const markerSteps = ({ contains, lacks, flags = {}, mayOmitSuccesses }: Signs): readonly string[] => [
+const markerSteps = ({
+  contains,
+  excludes,
+  flags = {},
+  mayOmitSuccesses,
+}: LineMarkers): readonly string[] => [
   ...(contains === undefined ? [] : [encodeStep('contains', contains)]),
-  ...(lacks === undefined ? [] : [encodeStep('excludes', lacks)]),
+  ...(excludes === undefined ? [] : [encodeStep('excludes', excludes)]),
   ...(mayOmitSuccesses ? [encodeStep('keepErrors')] : []),
   ...Object.entries(flags).map(([text, letter]) => `${OPERATIONS.mark}${letter}${encode(text)}`),
 ];
@@ -202,7 +208,7 @@ const keySteps = (fields: readonly KeyedField[], operation: 'jsonKey' | 'pairKey
 export const keyedLayout = (
   kind: 'json' | 'pairs',
   fields: readonly KeyedField[],
-  markers: Signs,
+  markers: LineMarkers,
 ): Layout => {
   const operation = kind === 'json' ? 'jsonKey' : 'pairKey';
   const { status = [], other = [] } = Object.groupBy(fields, ({ role }) =>
@@ -223,7 +229,7 @@ export const keyedLayout = (
  */
 export const layoutsOf = (
   format: readonly Token[],
-  markers: Signs = {},
+  markers: LineMarkers = {},
   pairs: readonly KeyedField[] = [],
 ): readonly Layout[] =>
   variantsOf(mergeNeighbours(format)).flatMap((variant) => {

@@ -8,7 +8,9 @@ import type { Field, Role, Token } from './layout.ts';
 
 const field = (role: Role): Field => ({ role });
 const duration = (unitMs: number, rank = 0): Field => ({ role: 'duration', unitMs, rank });
-const [TEXT, WORD, TIME] = [field('text'), field('word'), field('time')];
+const TEXT = field('text');
+const WORD = field('word');
+const TIME = field('time');
 const LIST: Field = { role: 'word', isList: true };
 /** "05/Jan/2026:10:00:07 +0100". */
 const TIME_AND_ZONE = [TIME, ' ', TIME];

@@ -1,26 +1,26 @@
 /** Names actions and their targets. Every view, notice and outcome uses these texts. */
 
 import type { ActionRequest, ActionTarget, PendingJob, Plan, Verb } from '../action.ts';
-import { plural, sentenceList } from '../text/durations.ts';
+import { plural, sentenceList } from '../text/phrases.ts';
 import { shellQuote, withClusterFlags } from '../text/shell-quote.ts';
 import { serviceByUnit } from '../topology/graph.ts';
 import type { Topology, UnitName } from '../topology.ts';
-import { isBuiltInReboot } from './own-command.ts';
+import { isBuiltInReboot } from './custom-command.ts';
 import { commandFor, verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
 export const targetName = (target: ActionTarget): string =>
-  target.kind === 'node' ? target.node : `${targetWord(target)}@${target.node}`;
+  target.kind === 'node' ? target.node : `${targetShortName(target)}@${target.node}`;
 
 /** The service, step or node name alone, which the operator types to confirm a risky action. */
-export const targetWord = (target: ActionTarget): string => {
+export const targetShortName = (target: ActionTarget): string => {
   if (target.kind === 'instance') return target.service;
   return target.kind === 'step' ? target.step : target.node;
 };
 
 /** "chainfire on node02", "node02". */
 export const targetPhrase = (target: ActionTarget): string =>
-  target.kind === 'node' ? target.node : `${targetWord(target)} on ${target.node}`;
+  target.kind === 'node' ? target.node : `${targetShortName(target)} on ${target.node}`;
 
 /** "restart", "reset failed", "bring up". */
 export const verbPhrase = (verb: Verb | 'fix'): string =>
@@ -34,7 +34,7 @@ export const displayedVerb = ({ verb, target, isJob }: ActionRequest & Pick<Plan
 
 /** "restart chainfire@node02". */
 export const actionName = (action: ActionRequest): string =>
-  `${action.own?.name ?? displayedVerb(action)} ${targetName(action.target)}`;
+  `${action.customCommand?.name ?? displayedVerb(action)} ${targetName(action.target)}`;
 
 /** The action as the operator can paste it: "plasmatop start node02". */
 export const actionCommand = ({ verb, target }: ActionRequest, clusterFlags?: string): string =>
@@ -45,11 +45,12 @@ const NODE_PREFIXES = { services: 'all services on ', units: 'all on ', 'boot-ta
 
 /** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
 export const actionTitle = (action: ActionRequest & Pick<Plan, 'isJob'>): string => {
-  const { target, own, isJob } = action;
-  if (own !== undefined) return `${isBuiltInReboot(own) ? 'Reboot' : `Run ${own.name} on`} ${target.node}`;
+  const { target, customCommand, isJob } = action;
+  if (customCommand !== undefined)
+    return `${isBuiltInReboot(customCommand) ? 'Reboot' : `Run ${customCommand.name} on`} ${target.node}`;
   if (isJob) return `Run ${targetPhrase(target)} now`;
-  const { title, onNode, namesNothing } = verbs[displayedVerb(action)];
-  return `${title} ${target.kind === 'node' && !namesNothing ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
+  const { title, onNode, takesNoUnits } = verbs[displayedVerb(action)];
+  return `${title} ${target.kind === 'node' && !takesNoUnits ? NODE_PREFIXES[onNode] : ''}${targetPhrase(target)}`;
 };
 
 /** A unit's name without the suffix `.service`. */
@@ -64,7 +65,7 @@ export const unitsSummary = (topology: Topology, units: readonly UnitName[]): st
 };
 
 /** "start of flaredb, job 812, waiting". */
-export const pendingText = ({ unit, id, type, state }: PendingJob): string =>
+export const pendingJobText = ({ unit, id, type, state }: PendingJob): string =>
   [`${type ?? 'job'} of ${unitLabel(unit)}`, `job ${id}`, ...(state === undefined ? [] : [state])].join(', ');
 
 /** "exit 1: Job for iam.service failed. – read its log: journalctl -u iam.service" */

@@ -2,10 +2,10 @@
 
 import type { NodeName } from '../inventory.ts';
 import type { NodeRights, Privilege } from '../observation.ts';
-import { sentenceList } from '../text/durations.ts';
+import { sentenceList } from '../text/phrases.ts';
 import { isUserUnit } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
-import { rulesOf, ttyRule } from './sudo.ts';
+import { requirettyAdvice, sudoRulesLocation } from './sudo.ts';
 import { VERBS, type Verb, verbs } from './verbs.ts';
 
 /** A unit that no node has: an account that may act on this one may act on any unit. */
@@ -15,16 +15,16 @@ export const ANY_UNIT: UnitName = 'plasmatop-any.service';
 export const rightsCommand = (verb: Verb, unit: UnitName): readonly string[] => [
   'systemctl',
   ...verbs[verb].systemctl,
-  ...(verbs[verb].namesNothing ? [] : ['--', unit]),
+  ...(verbs[verb].takesNoUnits ? [] : ['--', unit]),
 ];
 
 /** The verbs whose sudo rights are checked in advance. */
-export const ASKED_VERBS: readonly Verb[] = VERBS.filter((verb) => !verbs[verb].isUnasked);
+export const PRECHECKED_VERBS: readonly Verb[] = VERBS.filter((verb) => !verbs[verb].skipsRightsCheck);
 
 export const rightsKey = (argv: readonly string[]): string => argv.join(' ');
 
 /** Whether the account may run none of the commands that the console uses. */
-export const isPowerless = (rights: NodeRights): boolean =>
+export const hasNoRights = (rights: NodeRights): boolean =>
   rights.by === 'sudo'
     ? rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed)
     : rights.by === 'account' && rights.privilege === 'none';
@@ -41,14 +41,14 @@ const mayRun = (rights: SudoRights, argv: readonly string[]): boolean | undefine
   if (checkedResult !== undefined) return checkedResult;
   const anyUnitArgv = [...argv.slice(0, argv.indexOf('--') + 1), ANY_UNIT];
   if (rights.may.get(rightsKey(anyUnitArgv)) === true) return true;
-  return isPowerless(rights) ? false : undefined;
+  return hasNoRights(rights) ? false : undefined;
 };
 
 /**
  * The units whose start limit the account may clear, in groups of one command each. An account without this right may
  * still start and restart. A sudo rule for single units does not match a command that names several.
  */
-export const clearable = (
+export const resettableUnitGroups = (
   rights: NodeRights | undefined,
   units: readonly UnitName[],
 ): readonly (readonly UnitName[])[] => {
@@ -66,19 +66,19 @@ export const isLimitedToNamedUnits = (rights: NodeRights | undefined, verb: Verb
 /** Returns the advice that would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   if (rights.program === 'missing') return `sudo is not installed on ${node}: install it, or log in as root`;
-  if (rights.needsTty) return ttyRule(rights.needsTty.account);
+  if (rights.needsTty) return requirettyAdvice(rights.needsTty.account);
   const sudoRsHint = rights.program === 'sudo-rs' ? ' with the exact rules for sudo-rs' : '';
   // An account that may run everything with a password looks like one that may run nothing.
-  const passwordHint = isPowerless(rights)
-    ? ', or set ssh.sudoAsks: true if sudo asks for your password'
+  const passwordHint = hasNoRights(rights)
+    ? ', or set ssh.sudoNeedsPassword: true if sudo asks for your password'
     : '';
-  return `allow it in ${rulesOf(node, rights.systemctl)}${sudoRsHint}${passwordHint}, see docs/rights.md`;
+  return `allow it in ${sudoRulesLocation(node, rights.systemctl)}${sudoRsHint}${passwordHint}, see docs/rights.md`;
 };
 
 const isRefused = (rights: NodeRights, [program, _sudoFlag, ...argv]: readonly string[]): boolean =>
   rights.by === 'sudo'
     ? program === 'sudo' && mayRun(rights, argv) === false
-    : program !== 'sudo' && isPowerless(rights);
+    : program !== 'sudo' && hasNoRights(rights);
 
 /**
  * Returns why the node would refuse the last of these commands; empty if it is allowed, or if the rights are not known.
@@ -99,7 +99,7 @@ export const rightsRefusals = (
 };
 
 /** Returns a warning for the confirmation if the account's polkit rights cannot be checked in advance. */
-export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): string | undefined =>
+export const polkitWarning = (node: NodeName, rights: NodeRights | undefined): string | undefined =>
   rights?.by === 'account' && rights.privilege === 'untold'
     ? `polkit on ${node} may refuse it: that is known only after trying`
     : undefined;
@@ -113,7 +113,7 @@ const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | unde
 };
 
 /** Why a verb is not offered, short enough for the footer and the help. Undefined unless it is known to be denied. */
-export const verbBarred = (
+export const verbDenialReason = (
   node: NodeName,
   rights: NodeRights | undefined,
   verb: Verb,
@@ -122,11 +122,11 @@ export const verbBarred = (
   if (unit !== undefined && isUserUnit(unit)) return undefined;
   const systemctl = `systemctl ${verbs[verb].systemctl.join(' ')}`;
   if (rights?.by !== 'sudo')
-    return rights && isPowerless(rights)
+    return rights && hasNoRights(rights)
       ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
       : undefined;
   if (mayUse(rights, verb, unit) !== false) return undefined;
-  const deniedCommand = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
+  const deniedCommand = hasNoRights(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
   return `this account may not run ${deniedCommand} on ${node}: see docs/rights.md`;
 };
 
@@ -154,7 +154,7 @@ const permissionsPerUnit = (rights: SudoRights, verb: Verb): readonly boolean[] 
 };
 
 /** The units on which sudo allows a restart, a start and a stop; empty if its rules are not limited to some units. */
-export const namedUnits = (rights: NodeRights): readonly UnitName[] => {
+export const sudoPermittedUnits = (rights: NodeRights): readonly UnitName[] => {
   if (rights.by !== 'sudo' || mayUse(rights, 'restart', ANY_UNIT)) return [];
   const units = new Set([...rights.may.keys()].map((key) => key.slice(key.lastIndexOf(' ') + 1)));
   const mainVerbs = ['restart', 'start', 'stop'] as const;
@@ -163,8 +163,8 @@ export const namedUnits = (rights: NodeRights): readonly UnitName[] => {
 
 const sudoText = (rights: SudoRights): string => {
   if (rights.program === 'missing') return 'sudo is not installed';
-  if (isPowerless(rights)) return 'without a password, sudo allows no action on the units of this node';
-  const verbsByAccess = Map.groupBy(ASKED_VERBS, (verb) => {
+  if (hasNoRights(rights)) return 'without a password, sudo allows no action on the units of this node';
+  const verbsByAccess = Map.groupBy(PRECHECKED_VERBS, (verb) => {
     const permissions = permissionsPerUnit(rights, verb);
     if (permissions.length === 0) return undefined;
     if (permissions.every(Boolean)) return 'allowed';

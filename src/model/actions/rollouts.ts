@@ -9,15 +9,23 @@ import type { Rollout, RolloutPlan, RolloutStep } from '../rollout.ts';
 import { targetName } from './action-name.ts';
 
 export const rolloutOfOne = (plan: Plan): RolloutPlan => {
-  const { verb, own, target, quorum, users, expectedMs, refusals, typed, risk } = plan;
-  const request = { verb, own, targets: [target], name: targetName(target), batch: 1 };
+  const { verb, customCommand, target, quorum, users, expectedMs, refusals, confirmationText, risk } = plan;
+  const request = { verb, customCommand, targets: [target], name: targetName(target), batch: 1 };
   const order = { steps: [{ plan, role: 'plain' } as const], gated: false, gateMs: 0, why: '', leftOut: [] };
-  return { ...request, ...order, quorum, users, expectedMs, refusals, ...(typed && { typed, risk }) };
+  return {
+    ...request,
+    ...order,
+    quorum,
+    users,
+    expectedMs,
+    refusals,
+    ...(confirmationText && { confirmationText, risk }),
+  };
 };
 
 /** Returns the rollout whose only step is `action`. Both have the same id. */
 export const rolloutOfAction = (action: Action): Rollout => {
-  const { id, plan, outcome, startedAtMs, endedAtMs, words } = action;
+  const { id, plan, outcome, startedAtMs, endedAtMs, message } = action;
   const hasEnded = outcome !== undefined;
   return {
     id,
@@ -26,7 +34,7 @@ export const rolloutOfAction = (action: Action): Rollout => {
     steps: [{ plan, role: 'plain', state: hasEnded ? 'ended' : 'running', action }],
     startedAtMs,
     endedAtMs,
-    words,
+    message,
   };
 };
 

@@ -8,11 +8,11 @@ const NIXOS_PATH_PREFIX = '/run/current-system/';
 const isNixos = (path: string): boolean => path.startsWith(NIXOS_PATH_PREFIX);
 
 /** Names the place of the sudo rules: "/etc/sudoers.d on node02". `path` is that of systemctl on the node. */
-export const rulesOf = (node: string, path = DEFAULT_SYSTEMCTL): string =>
+export const sudoRulesLocation = (node: string, path = DEFAULT_SYSTEMCTL): string =>
   isNixos(path) ? `security.sudo.extraRules of ${node}` : `/etc/sudoers.d on ${node}`;
 
 /** "allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- iam.service". `args` are systemctl's arguments. */
-export const ruleFor = (args: readonly string[], path = DEFAULT_SYSTEMCTL): string => {
+export const sudoRuleAdvice = (args: readonly string[], path = DEFAULT_SYSTEMCTL): string => {
   const command = [path, ...args].join(' ');
   return isNixos(path)
     ? `allow it in security.sudo.extraRules: "${command}" with NOPASSWD`
@@ -34,8 +34,9 @@ export const isSudoRefusal = (line: string): boolean =>
 export const NEEDS_TTY = /you must have a (?:tty|terminal) to run sudo/u;
 
 /** The remedy for `NEEDS_TTY`. */
-export const ttyRule = (account = 'ACCOUNT'): string =>
+export const requirettyAdvice = (account = 'ACCOUNT'): string =>
   `sudoers has requiretty, so add the line "Defaults:${account} !requiretty"`;
 
 /** Whether the refusal applies to every command, and not only to the one that was tried. */
-export const refusesAll = (line: string): boolean => isSudoRefusal(line) && !COMMAND_DENIED.test(line);
+export const refusesAllCommands = (line: string): boolean =>
+  isSudoRefusal(line) && !COMMAND_DENIED.test(line);

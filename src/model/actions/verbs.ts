@@ -13,7 +13,7 @@ export type VerbSpec = {
   /** The units that the verb acts on when its target is a whole node. `units` means services and first-boot steps. */
   readonly onNode: 'services' | 'units' | 'boot-target';
   /** The state of a unit in which the verb applies; absent if that is not decided by one state. */
-  readonly fits?: 'down' | 'up' | 'failed' | 'reloadable' | 'known' | 'alive' | 'frozen';
+  readonly requiredState?: 'down' | 'up' | 'failed' | 'reloadable' | 'known' | 'alive' | 'frozen';
   /** What happens to the units that the command names. The safety checks see this, and not the verb. */
   readonly change: UnitChange['kind'];
   /** The systemctl command, without its units. */
@@ -21,17 +21,17 @@ export type VerbSpec = {
   /** Begins the title of an action: "Restart" chainfire on node02. */
   readonly title: string;
   /** "alice has been restarting …" */
-  readonly doing: string;
+  readonly progressive: string;
   /** "alice restarted …" */
-  readonly did: string;
+  readonly pastTense: string;
   /** The command names no unit, because it acts on systemd itself. The units only show whether it has worked. */
-  readonly namesNothing?: true;
+  readonly takesNoUnits?: true;
   /** The sudo right is not checked in advance, because sudo logs each `sudo -l`. The command is simply tried. */
-  readonly isUnasked?: true;
+  readonly skipsRightsCheck?: true;
   /** The verb interrupts nothing, but may break the service, so several targets always run one after the other. */
-  readonly rolls?: true;
+  readonly isAlwaysRolling?: true;
   /** Units that require the named ones go down with them. */
-  readonly takesAlong?: true;
+  readonly propagatesTo?: true;
   /** Units that the named ones require or want are started as well if they are down. */
   readonly pullsIn?: true;
   /** The units do not answer and have no vote, during the action or from then on. */
@@ -53,21 +53,21 @@ const specs = {
     change: 'restart',
     systemctl: ['restart'],
     title: 'Restart',
-    doing: 'restarting',
-    did: 'restarted',
-    takesAlong: true,
+    progressive: 'restarting',
+    pastTense: 'restarted',
+    propagatesTo: true,
     interrupts: true,
     needsHealth: true,
   },
   start: {
     targets: ['instance', 'step', 'node'],
     onNode: 'services',
-    fits: 'down',
+    requiredState: 'down',
     change: 'start',
     systemctl: ['start'],
     title: 'Start',
-    doing: 'starting',
-    did: 'started',
+    progressive: 'starting',
+    pastTense: 'started',
     pullsIn: true,
     needsHealth: true,
   },
@@ -75,75 +75,75 @@ const specs = {
   stop: {
     targets: ['instance', 'node'],
     onNode: 'services',
-    fits: 'up',
+    requiredState: 'up',
     change: 'stop',
     systemctl: ['stop'],
     title: 'Stop',
-    doing: 'stopping',
-    did: 'stopped',
-    takesAlong: true,
+    progressive: 'stopping',
+    pastTense: 'stopped',
+    propagatesTo: true,
     interrupts: true,
     leavesDown: true,
   },
   'reset-failed': {
     targets: ['instance', 'step', 'node'],
     onNode: 'units',
-    fits: 'failed',
+    requiredState: 'failed',
     change: 'reset-failed',
     systemctl: ['reset-failed'],
     title: 'Clear the failed state of',
-    doing: 'resetting',
-    did: 'reset',
+    progressive: 'resetting',
+    pastTense: 'reset',
   },
   reload: {
     targets: ['instance'],
     onNode: 'services',
-    fits: 'reloadable',
+    requiredState: 'reloadable',
     change: 'reload',
     systemctl: ['reload'],
     title: 'Reload',
-    doing: 'reloading',
-    did: 'reloaded',
-    rolls: true,
-    isUnasked: true,
+    progressive: 'reloading',
+    pastTense: 'reloaded',
+    isAlwaysRolling: true,
+    skipsRightsCheck: true,
   },
   'daemon-reload': {
     targets: ['instance', 'node'],
     onNode: 'units',
-    fits: 'known',
+    requiredState: 'known',
     change: 'daemon-reload',
     systemctl: ['daemon-reload'],
     title: 'Daemon-reload for',
-    doing: 'reading the unit files of',
-    did: 'read the unit files of',
-    namesNothing: true,
-    isUnasked: true,
+    progressive: 'reading the unit files of',
+    pastTense: 'read the unit files of',
+    takesNoUnits: true,
+    skipsRightsCheck: true,
   },
   /** Only `Restart=` brings the unit back, so the guard assumes that it stays down. */
   kill: {
     targets: ['instance'],
     onNode: 'services',
-    fits: 'alive',
+    requiredState: 'alive',
     change: 'kill',
     systemctl: ['kill', '-s', 'KILL'],
     title: 'Kill',
-    doing: 'killing',
-    did: 'killed',
-    takesAlong: true,
+    progressive: 'killing',
+    pastTense: 'killed',
+    propagatesTo: true,
     interrupts: true,
     leavesDown: true,
-    isUnasked: true,
+    skipsRightsCheck: true,
   },
   thaw: {
     targets: ['instance'],
     onNode: 'services',
-    fits: 'frozen',
+    requiredState: 'frozen',
     change: 'thaw',
     systemctl: ['thaw'],
     title: 'Thaw',
-    doing: 'thawing',
-    did: 'thawed',
-    isUnasked: true,
+    progressive: 'thawing',
+    pastTense: 'thawed',
+    skipsRightsCheck: true,
   },
   /** Restarts a failed or one-shot unit, after resetting its failed state. */
   rerun: {
@@ -152,9 +152,9 @@ const specs = {
     change: 'restart',
     systemctl: ['restart', '--no-block'],
     title: 'Rerun',
-    doing: 'rerunning',
-    did: 'reran',
-    takesAlong: true,
+    progressive: 'rerunning',
+    pastTense: 'reran',
+    propagatesTo: true,
     interrupts: true,
     needsHealth: true,
   },
@@ -165,9 +165,9 @@ const specs = {
     change: 'restart',
     systemctl: [],
     title: 'Run a command for',
-    doing: 'running a command for',
-    did: 'ran a command for',
-    takesAlong: true,
+    progressive: 'running a command for',
+    pastTense: 'ran a command for',
+    propagatesTo: true,
     interrupts: true,
     needsHealth: true,
   },
@@ -178,8 +178,8 @@ const specs = {
     change: 'start',
     systemctl: ['start', '--no-block'],
     title: 'Bring up',
-    doing: 'bringing up',
-    did: 'brought up',
+    progressive: 'bringing up',
+    pastTense: 'brought up',
     needsHealth: true,
   },
 } as const satisfies Readonly<Record<string, VerbSpec>>;
@@ -222,17 +222,17 @@ export const commandTargets = (verb: Verb): VerbSpec['targets'] =>
 
 /** Whether the verb can roll over several targets, each starting when the one before is healthy. */
 export const canRoll = (verb: Verb): boolean => {
-  const { rolls, interrupts, leavesDown } = verbs[verb];
-  return rolls === true || (interrupts === true && !leavesDown);
+  const { isAlwaysRolling, interrupts, leavesDown } = verbs[verb];
+  return isAlwaysRolling === true || (interrupts === true && !leavesDown);
 };
 
 /** Whether the command returns before systemd has finished the job. */
-export const isHandedOver = (verb: Verb): boolean => verbs[verb].systemctl.includes('--no-block');
+export const isNonBlockingVerb = (verb: Verb): boolean => verbs[verb].systemctl.includes('--no-block');
 
 /** `silent`: sudo never prompts, and fails at once without the right. `asks`: sudo reads a password from stdin. */
 export type SudoMode = 'none' | 'silent' | 'asks';
 
-export const SUDO_WORDS: Readonly<Record<SudoMode, readonly string[]>> = {
+export const SUDO_ARGV: Readonly<Record<SudoMode, readonly string[]>> = {
   none: [],
   silent: ['sudo', '-n'],
   asks: ['sudo', '-S', '--prompt='],
@@ -241,7 +241,7 @@ export const SUDO_WORDS: Readonly<Record<SudoMode, readonly string[]>> = {
 type CommandScope = {
   readonly names: readonly UnitName[];
   /** The units whose start limit is cleared first, one group for each command. */
-  readonly cleared: readonly (readonly UnitName[])[];
+  readonly resetGroups: readonly (readonly UnitName[])[];
   /** Further units that get the verb first, each in a command of its own. */
   readonly separately?: readonly UnitName[];
   readonly sudo: SudoMode;
@@ -251,7 +251,7 @@ type CommandScope = {
 
 /** Returns the argv up to the verb, which addresses either the system's or the account's systemd. */
 const systemctlPrefix = ({ sudo, account }: Pick<CommandScope, 'sudo' | 'account'>): readonly string[] => {
-  if (account === undefined) return [...SUDO_WORDS[sudo], 'systemctl'];
+  if (account === undefined) return [...SUDO_ARGV[sudo], 'systemctl'];
   const { runtimeDir } = account;
   const env = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];
   return [...env, 'systemctl', '--user'];
@@ -264,15 +264,15 @@ const systemctlPrefix = ({ sudo, account }: Pick<CommandScope, 'sudo' | 'account
  * systemd refuses to start it again. The count cannot be read, so `reset-failed` always clears it first.
  */
 export const verbCommands = (
-  { systemctl, namesNothing }: VerbSpec,
-  { names, cleared, separately = [], ...access }: CommandScope,
+  { systemctl, takesNoUnits }: VerbSpec,
+  { names, resetGroups, separately = [], ...access }: CommandScope,
 ): readonly (readonly string[])[] => {
   // `systemctl reset-failed` without a unit would reset every unit of the node.
   if (names.length === 0) return [];
   const prefix = systemctlPrefix(access);
-  if (namesNothing) return [[...prefix, ...systemctl]];
+  if (takesNoUnits) return [[...prefix, ...systemctl]];
   return [
-    ...cleared.map((group) => [...prefix, 'reset-failed', '--', ...group.map(systemdName)]),
+    ...resetGroups.map((group) => [...prefix, 'reset-failed', '--', ...group.map(systemdName)]),
     ...separately.map((unit) => [...prefix, ...systemctl, '--', systemdName(unit)]),
     [...prefix, ...systemctl, '--', ...names.map(systemdName)],
   ];
@@ -293,4 +293,5 @@ export const ACTION_OUTCOMES = [
 export const STARTING_VERBS: readonly string[] = ['start', 'restart', 'rerun', 'bring-up'];
 
 /** Whether the action ran without visible harm, so that a rollout continues. `unverified`: no effect was proved. */
-export const endedWell = (outcome?: string): boolean => outcome === 'succeeded' || outcome === 'unverified';
+export const isGoodOutcome = (outcome?: string): boolean =>
+  outcome === 'succeeded' || outcome === 'unverified';

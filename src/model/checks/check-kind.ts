@@ -54,7 +54,7 @@ export type CheckBase = {
 };
 
 /** An error in a setting. The message is printed after the offending value. */
-export type Mistake = readonly [message: string, remedy: string];
+export type SettingError = readonly [message: string, remedy: string];
 
 /** The schemas from which a kind of check builds its settings. There is one set for a file, and one for a recording. */
 export type SettingSchemas = Pick<ValueSchemas, 'text' | 'block'> & {
@@ -63,35 +63,35 @@ export type SettingSchemas = Pick<ValueSchemas, 'text' | 'block'> & {
   readonly ipv4: TextSchema;
   readonly regularExpression: TextSchema;
   /** A program and its arguments. */
-  readonly words: z.ZodType<readonly string[], readonly string[]>;
+  readonly argv: z.ZodType<readonly string[], readonly string[]>;
   /** A name that must fit `pattern`. */
-  readonly name: (pattern: RegExp, mistake: Mistake) => TextSchema;
+  readonly name: (pattern: RegExp, mistake: SettingError) => TextSchema;
   readonly flag: z.ZodBoolean;
   readonly integer: z.ZodNumber;
   readonly choice: <const Choice extends string>(choices: readonly Choice[]) => z.ZodType<Choice, Choice>;
   /** A list. A file may have a single value in its place. */
   readonly oneOrMore: <T>(
     item: z.ZodType<T, T>,
-    mistake: Mistake,
+    mistake: SettingError,
   ) => z.ZodType<readonly T[], T | readonly T[]>;
   readonly fields: z.ZodDefault<z.ZodType<readonly BodyField[], readonly BodyField[]>>;
 };
 
 /** The role and the group size that a member of a Raft group reports. */
-export type Member = { readonly raft: string; readonly size: number };
+export type RaftMemberReport = { readonly raft: string; readonly size: number };
 
 /** The functions that describe the checks of one kind, and their answers. */
-export type CheckWords<Check, Response> = {
+export type CheckDescriber<Check, Response> = {
   /** Absent if the check uses no port. */
   readonly protocol?: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;
-  readonly healthyAnswer: (check: Check, member: Member) => Response;
-  readonly answerText: (response: Response) => string;
+  readonly healthyResponse: (check: Check, member: RaftMemberReport) => Response;
+  readonly responseText: (response: Response) => string;
   /** The status code of a wrong answer, if the protocol has one. */
   readonly errorCode?: (response: Response, check: Check) => string | undefined;
   /** Returns an error in the combination of the settings; undefined if there is none. */
-  readonly mistake?: (check: Check) => Mistake | undefined;
+  readonly validate?: (check: Check) => SettingError | undefined;
 };
 
 /** The schema of a kind's name and its settings. */
@@ -109,4 +109,4 @@ export type CheckKind<Name extends string, Shape extends z.ZodRawShape, Response
   readonly names: readonly Name[];
   /** Returns the kind's keys in a topology file and in a recording, beside those that every check has. */
   readonly settings: (schemas: SettingSchemas) => Shape;
-} & CheckWords<CheckWith<Name, Shape>, Response>;
+} & CheckDescriber<CheckWith<Name, Shape>, Response>;

@@ -3,55 +3,59 @@
  * recordings are derived from these entries.
  */
 import type * as z from 'zod';
-import type { Answer, BackendServer } from '../answer-schema.ts';
 import { remoteCommand } from '../text/shell-quote.ts';
 import type {
   BodyField,
   BodyRules,
+  CheckDescriber,
   CheckKind,
   CheckWith,
-  CheckWords,
   JsonScalar,
   KindSchema,
-  Member,
+  RaftMemberReport,
   SettingSchemas,
 } from './check-kind.ts';
+import type { BackendServer, CheckResponse } from './response-schema.ts';
 
-export type { Answer };
-export type HttpAnswer = Extract<Answer, { kind: 'http' }>;
-export type DnsAnswer = Extract<Answer, { kind: 'dns' }>;
-type TcpResponse = Extract<Answer, { kind: 'tcp' }>;
-export type GrpcAnswer = Extract<Answer, { kind: 'grpc' }>;
-export type TextAnswer = Extract<Answer, { kind: 'text' }>;
+export type { CheckResponse };
+export type HttpCheckResponse = Extract<CheckResponse, { kind: 'http' }>;
+export type DnsResponse = Extract<CheckResponse, { kind: 'dns' }>;
+type TcpResponse = Extract<CheckResponse, { kind: 'tcp' }>;
+export type GrpcResponse = Extract<CheckResponse, { kind: 'grpc' }>;
+export type TextResponse = Extract<CheckResponse, { kind: 'text' }>;
 type Values = Readonly<Record<string, JsonScalar>>;
 
 /** The states of the gRPC health service, by their numbers. */
 export const GRPC_STATES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'] as const;
 
 /** Lets the compiler derive the type of a check from its settings. */
-const checkKind = <const Name extends string, Shape extends z.ZodRawShape, KindResponse extends Answer>(
+const checkKind = <
+  const Name extends string,
+  Shape extends z.ZodRawShape,
+  KindResponse extends CheckResponse,
+>(
   kind: CheckKind<Name, Shape, KindResponse>,
 ) => kind;
 
-const healthyValue = (field: BodyField, { raft, size }: Member): JsonScalar => {
+const healthyValue = (field: BodyField, { raft, size }: RaftMemberReport): JsonScalar => {
   const { role, equals, oneOf, roles, example } = field;
   if (role === 'raft')
     return Object.entries(roles ?? {}).find(([, meaning]) => meaning === raft)?.[0] ?? raft;
   return role === 'cluster-size' ? size : (equals ?? oneOf?.[0] ?? example ?? '');
 };
 
-const healthyFields = (fields: readonly BodyField[], member: Member): Values =>
+const healthyFields = (fields: readonly BodyField[], member: RaftMemberReport): Values =>
   Object.fromEntries(
     fields.flatMap((field) => (field.role === 'fault' ? [] : [[field.name, healthyValue(field, member)]])),
   );
 
 /** The healthy answer of a service that reports values in a protocol other than HTTP. */
-const healthyTextResponse = ({ text, fields }: BodyRules, member: Member): TextAnswer => {
+const healthyTextResponse = ({ text, fields }: BodyRules, member: RaftMemberReport): TextResponse => {
   const json = healthyFields(fields, member);
   return { kind: 'text', body: text ?? JSON.stringify(json), json };
 };
 
-const bodyOnOneLine = ({ body }: TextAnswer): string => body.replace(/\s+/gu, ' ').trim();
+const bodyOnOneLine = ({ body }: TextResponse): string => body.replace(/\s+/gu, ' ').trim();
 
 const STATUS_CLASSES = ['2xx', '3xx', '4xx'] as const;
 type ExpectedStatus = number | (typeof STATUS_CLASSES)[number];
@@ -103,14 +107,14 @@ const http = checkKind({
   protocol: 'tcp',
   request: ({ kind, path, site }, host, port) =>
     `${kind}://${hostPort(host, port)}${path}${site ? ` as ${site}` : ''}`,
-  healthyAnswer: ({ status: [expected = 200], text, samples, fields }, member): HttpAnswer => {
+  healthyResponse: ({ status: [expected = 200], text, samples, fields }, member): HttpCheckResponse => {
     const status = Number(String(expected).replace('xx', '00'));
     if (samples !== undefined) return { kind: 'http', status, body: `${samples.name} ${samples.equals}` };
     if (text !== undefined) return { kind: 'http', status, body: text };
     const json = healthyFields(fields, member);
     return { kind: 'http', status, body: JSON.stringify(json), json };
   },
-  answerText: ({ status, body }) => `${status} ${bodySummary(body)}`.trim(),
+  responseText: ({ status, body }) => `${status} ${bodySummary(body)}`.trim(),
   errorCode: ({ status }, check) => (acceptsStatus(check, status) ? undefined : String(status)),
 });
 
@@ -125,18 +129,18 @@ const dns = checkKind({
     /** Instead of an address: an error that shows that the server works, although it does not know the name. */
     rcode: choice(['REFUSED', 'NXDOMAIN']).exactOptional(),
   }),
-  mistake: ({ address, rcode }) =>
+  validate: ({ address, rcode }) =>
     (address === undefined) === (rcode === undefined)
       ? ['does not say which answer is right', 'write either address or rcode']
       : undefined,
   protocol: 'udp',
   request: ({ query, type }, host, port) => `dig @${host} -p ${port} ${query} ${type}`,
-  healthyAnswer: ({ address, rcode = 'NOERROR' }): DnsAnswer => ({
+  healthyResponse: ({ address, rcode = 'NOERROR' }): DnsResponse => ({
     kind: 'dns',
     rcode,
     addresses: address === undefined ? [] : [address],
   }),
-  answerText: ({ rcode, addresses }) => `${rcode} ${addresses.join(' ')}`.trim(),
+  responseText: ({ rcode, addresses }) => `${rcode} ${addresses.join(' ')}`.trim(),
   errorCode: ({ rcode }) => rcode,
 });
 
@@ -146,8 +150,8 @@ const tcp = checkKind({
   settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional() }),
   protocol: 'tcp',
   request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
-  healthyAnswer: (): TcpResponse => ({ kind: 'tcp' }),
-  answerText: ({ isListed }) => (isListed ? 'the node reports that it listens' : 'connected'),
+  healthyResponse: (): TcpResponse => ({ kind: 'tcp' }),
+  responseText: ({ isListed }) => (isListed ? 'the node reports that it listens' : 'connected'),
 });
 
 /** Asks the standard health service of a gRPC server (grpc.health.v1). */
@@ -168,8 +172,8 @@ const grpc = checkKind({
       ...(tls ? ['-tls'] : []),
       ...(service === '' ? [] : [`-service ${service}`]),
     ].join(' '),
-  healthyAnswer: (): GrpcAnswer => ({ kind: 'grpc', state: 'SERVING' }),
-  answerText: ({ state }) => state,
+  healthyResponse: (): GrpcResponse => ({ kind: 'grpc', state: 'SERVING' }),
+  responseText: ({ state }) => state,
   errorCode: ({ state }) => (state === 'SERVING' ? undefined : state),
 });
 
@@ -188,8 +192,8 @@ const line = checkKind({
   }),
   protocol: 'tcp',
   request: ({ send }, host, port) => `${send.join(', ')} to ${hostPort(host, port)}`,
-  healthyAnswer: healthyTextResponse,
-  answerText: bodyOnOneLine,
+  healthyResponse: healthyTextResponse,
+  responseText: bodyOnOneLine,
 });
 
 /** Asks MongoDB for its state, as each of its clients does before it logs in. */
@@ -199,8 +203,8 @@ const mongodb = checkKind({
   settings: ({ fields }: SettingSchemas) => ({ fields }),
   protocol: 'tcp',
   request: (_, host, port) => `mongosh ${hostPort(host, port)} --eval 'db.hello()'`,
-  healthyAnswer: healthyTextResponse,
-  answerText: bodyOnOneLine,
+  healthyResponse: healthyTextResponse,
+  responseText: bodyOnOneLine,
 });
 
 export const LOGGED_IN = 'logged in';
@@ -213,17 +217,17 @@ const mysql = checkKind({
   settings: ({ fields }: SettingSchemas) => ({ fields }),
   protocol: 'tcp',
   request: ({ kind }, host, port) => `${kind} -h ${host} -P ${port} -u plasmatop -e 'show global status'`,
-  healthyAnswer: ({ fields }, member) =>
+  healthyResponse: ({ fields }, member) =>
     healthyTextResponse(fields.length === 0 ? { fields, text: LOGGED_IN } : { fields }, member),
-  answerText: bodyOnOneLine,
+  responseText: bodyOnOneLine,
 });
 
 /** A kind without settings, whose healthy answer is always `body`. */
 const handshake = (body: string) => ({
   settings: () => ({}),
   protocol: 'tcp' as const,
-  healthyAnswer: (): TextAnswer => ({ kind: 'text', body }),
-  answerText: bodyOnOneLine,
+  healthyResponse: (): TextResponse => ({ kind: 'text', body }),
+  responseText: bodyOnOneLine,
 });
 
 export const HAS_ROOT_ENTRY = 'gives its root entry';
@@ -235,21 +239,21 @@ const ldap = checkKind({
   request: (_, host, port) => `ldapsearch -x -H ldap://${hostPort(host, port)} -s base -b '' 1.1`,
 });
 
-export const ANSWERS_LOGINS = 'answers logins';
+export const RESPONDS_TO_LOGINS = 'answers logins';
 
 /** Sends an MQTT CONNECT without a password. A refusal also proves that the broker works. */
 const mqtt = checkKind({
   names: ['mqtt'],
-  ...handshake(ANSWERS_LOGINS),
+  ...handshake(RESPONDS_TO_LOGINS),
   request: (_, host, port) => `MQTT CONNECT to ${hostPort(host, port)}`,
 });
 
-export const ASKS_FOR_PASSWORD = 'asks for a password';
+export const REQUESTS_PASSWORD = 'asks for a password';
 
 /** Sends PostgreSQL a StartupMessage, and disconnects when the server asks for the password. */
 const postgresql = checkKind({
   names: ['postgresql'],
-  ...handshake(ASKS_FOR_PASSWORD),
+  ...handshake(REQUESTS_PASSWORD),
   request: (_, host, port) => `psql postgresql://plasmatop@${hostPort(host, port)}/postgres`,
 });
 
@@ -261,13 +265,13 @@ export const COMMAND_TIMEOUT_MS = 3000;
 /** These limits protect the node, on which each run starts a process. */
 export const COMMAND_LIMITS = { minIntervalMs: 1000, maxTimeoutMs: 60_000 } as const;
 /** The longest backoff after a command that keeps hanging, unless its interval is longer. */
-export const HUNG_PAUSE_MS = 60_000;
+export const HUNG_COMMAND_BACKOFF_MS = 60_000;
 
 /** Runs a program on the node, over ssh and without sudo, and checks its exit code and its output. */
 const command = checkKind({
   names: ['command'],
-  settings: ({ words, oneOrMore, integer, regularExpression }: SettingSchemas) => ({
-    run: words,
+  settings: ({ argv, oneOrMore, integer, regularExpression }: SettingSchemas) => ({
+    run: argv,
     /** The exit codes of a healthy service. */
     exit: oneOrMore(integer.min(0).max(124), [
       'is not an exit code',
@@ -279,8 +283,8 @@ const command = checkKind({
     fails: regularExpression.exactOptional(),
   }),
   request: ({ run }) => remoteCommand(run),
-  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: '' }),
-  answerText: (response) => bodyOnOneLine(response) || 'no output',
+  healthyResponse: (): TextResponse => ({ kind: 'text', body: '' }),
+  responseText: (response) => bodyOnOneLine(response) || 'no output',
   errorCode: ({ json }) => (json?.exit === undefined ? undefined : `exit ${json.exit}`),
 });
 
@@ -311,7 +315,7 @@ type SettingsInput<Kind> =
 /** A check of any kind, with its defaults filled in. */
 export type AnyCheck = LoadedCheck<AnyKind>;
 /** The kind and the settings of a check as they are written in a topology file. */
-export type WrittenSettings = SettingsInput<AnyKind>;
+export type CheckSettingsInput = SettingsInput<AnyKind>;
 
 /** A check of this kind, or of one that shares its entry. */
 export type Check<Name, Any = AnyCheck> = Any extends { readonly kind: infer Names }
@@ -322,9 +326,10 @@ export type Check<Name, Any = AnyCheck> = Any extends { readonly kind: infer Nam
 
 const KINDS_BY_NAME = Object.fromEntries(
   CHECK_KINDS.flatMap((kind) => kind.names.map((name): [string, unknown] => [name, kind])),
-) as Readonly<Record<AnyCheck['kind'], CheckWords<AnyCheck, Answer>>>;
+) as Readonly<Record<AnyCheck['kind'], CheckDescriber<AnyCheck, CheckResponse>>>;
 
-export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => KINDS_BY_NAME[kind];
+export const checkKindOf = ({ kind }: AnyCheck): CheckDescriber<AnyCheck, CheckResponse> =>
+  KINDS_BY_NAME[kind];
 
 export const isHttp = (check: AnyCheck): check is Check<'http'> =>
   check.kind === 'http' || check.kind === 'https';
@@ -338,13 +343,13 @@ export const isFrontPage = (check: AnyCheck): boolean =>
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
 
 /** The names of the other fields by which this one is evaluated. */
-export const comparedWith = ({ atLeast, unless = {} }: BodyField): readonly string[] => [
+export const referencedFields = ({ atLeast, unless = {} }: BodyField): readonly string[] => [
   ...(typeof atLeast === 'string' ? [atLeast] : []),
   ...Object.keys(unless),
 ];
 
 /** The field values in the answer, by name; undefined if it has none. */
-export const valuesOf = (response: Answer | undefined): Values | undefined =>
+export const responseValues = (response: CheckResponse | undefined): Values | undefined =>
   response !== undefined && 'json' in response ? response.json : undefined;
 
 /** `host:port`, with an IPv6 address in brackets. */
@@ -356,7 +361,7 @@ export const isBackendTable = (spec: AnyCheck): boolean =>
   isHttp(spec) && spec.samples?.servers !== undefined;
 
 /** The servers that the answer of a load balancer lists. */
-export const serversOf = (response: Answer | undefined): readonly BackendServer[] =>
+export const serversOf = (response: CheckResponse | undefined): readonly BackendServer[] =>
   (response?.kind === 'http' && response.servers) || [];
 
 /** A body on one line. The markup of a web page says nothing about health, so only its title is given. */

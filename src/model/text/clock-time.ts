@@ -61,7 +61,9 @@ export const parsePastTime = (text: string): ((nowMs: number) => number) | undef
 /** "3:10", "03:10" or "03:10:30" as ms since midnight; undefined for any other text. */
 export const parseClock = (text: string): number | undefined => {
   const [, hours, minutes, seconds = '0'] = /^(\d{1,2}):(\d\d)(?::(\d\d))?$/u.exec(text) ?? [];
-  const [h, m, s] = [Number(hours), Number(minutes), Number(seconds)];
+  const h = Number(hours);
+  const m = Number(minutes);
+  const s = Number(seconds);
   return h < 24 && m < 60 && s < 60 ? (h * 60 + m) * MINUTE_MS + s * 1000 : undefined;
 };
 

@@ -1,4 +1,4 @@
-/** Formats durations, sizes and counts for display, always with a short unit. */
+/** Formats durations, times and dates for display. */
 import { type TimeZone, wallMs } from './time-zone.ts';
 
 const SECOND = 1000;
@@ -16,7 +16,7 @@ export const formatAge = (ms: number): string => {
 };
 
 /** The age rounded as `formatAge` shows it, so that two ages that read the same are equal. */
-export const shownAgeMs = (ms: number): number => {
+export const displayedAgeMs = (ms: number): number => {
   const value = Math.max(0, ms);
   const unit = value < MINUTE ? SECOND : value < HOUR ? MINUTE : value < 2 * DAY ? HOUR : DAY;
   return Math.floor(value / unit) * unit;
@@ -36,7 +36,8 @@ export const formatTook = (ms: number): string => formatElapsed(Math.round(ms / 
 
 /** An elapsed time with the expected one, if known: `0:07 of about 0:15`, and beyond it `0:40 (expected 0:15)`. */
 export const formatProgress = (elapsedMs: number, expectedMs = 0): string => {
-  const [elapsed, expected] = [formatElapsed(elapsedMs), formatTook(expectedMs)];
+  const elapsed = formatElapsed(elapsedMs);
+  const expected = formatTook(expectedMs);
   if (expectedMs === 0) return elapsed;
   return elapsedMs < expectedMs + SECOND
     ? `${elapsed} of about ${expected}`
@@ -51,7 +52,7 @@ export const formatLatency = (ms: number): string => {
 };
 
 /** The latency rounded as `formatLatency` shows it. */
-export const shownLatencyMs = (ms: number): number =>
+export const displayedLatencyMs = (ms: number): number =>
   ms < 999.5 ? Math.round(ms) : Number((ms / 1000).toFixed(1)) * 1000;
 
 /** A configured duration, shown exactly: `100 ms`, `1.5 s`, `10 s`. */
@@ -80,35 +81,3 @@ export const formatZone = (offsetMinutes: number): string => {
 
 /** `2026-11-23`, in UTC. */
 export const formatDate = (atMs: number): string => isoTime(atMs).slice(0, 10);
-
-/** `1 node`, `3 nodes`. */
-export const plural = (count: number, one: string, many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`;
-
-/** `a`, `a and b`, `a, b and c`; `word` replaces "and". */
-export const sentenceList = (items: readonly string[], word = 'and'): string =>
-  items.length < 2 ? (items[0] ?? '') : `${items.slice(0, -1).join(', ')} ${word} ${items.at(-1)}`;
-
-/** `a, b and 3 more`: names at most `most` items. */
-export const shortList = (items: readonly string[], most: number): string =>
-  sentenceList(items.length > most ? [...items.slice(0, most), `${items.length - most} more`] : items);
-
-/** Percent of one core: `0.3 %`, `140 %`. */
-export const formatCpu = (percent: number): string => `${percent.toFixed(percent < 9.95 ? 1 : 0)} %`;
-
-const MIB = 1024 ** 2;
-
-/** "300 KiB", "64 MiB", "3.5 GiB" */
-export const formatSize = (bytes: number): string => {
-  if (bytes < MIB) return `${Math.round(bytes / 1024)} KiB`;
-  return bytes < 1024 * MIB
-    ? `${Math.round(bytes / MIB)} MiB`
-    : `${Number((bytes / MIB / 1024).toFixed(bytes < 100 * 1024 * MIB ? 1 : 0))} GiB`;
-};
-
-/** A share from 0 to 1 in whole percent: "48 %". Only exactly 0 is "0 %". */
-export const formatShare = (share: number): string =>
-  share > 0 && share < 0.005 ? '<1 %' : `${Math.round(100 * share)} %`;
-
-/** A number of events per second: "0.4", "12", "4800". */
-export const formatRate = (perSecond: number): string => perSecond.toFixed(perSecond < 9.95 ? 1 : 0);

@@ -7,7 +7,7 @@
 export type Hit<Item> = {
   readonly item: Item;
   /** Indexes of the matched characters in the item's text, ascending. */
-  readonly at: readonly number[];
+  readonly positions: readonly number[];
 };
 
 type Word = { readonly text: string; readonly start: number };
@@ -107,7 +107,7 @@ const matchText = (terms: readonly string[], text: string): Match | undefined =>
  * "chainfire@node02" counts as two words, because names are listed as "chainfire on node02". Returns all items when
  * nothing was typed. `weight` (above 0, at most 1) multiplies an item's score.
  */
-export const search = <Item>(
+export const fuzzySearch = <Item>(
   query: string,
   items: readonly Item[],
   textOf: (item: Item) => string,
@@ -117,11 +117,11 @@ export const search = <Item>(
     .toLowerCase()
     .split(/\s+|(?<=\S)@/u)
     .filter((term) => term !== '');
-  if (terms.length === 0) return items.map((item) => ({ item, at: [] }));
+  if (terms.length === 0) return items.map((item) => ({ item, positions: [] }));
   return items
     .flatMap((item) => {
       const match = matchText(terms, textOf(item).toLowerCase());
-      return match === undefined ? [] : [{ item, at: match.at, score: match.score * weight(item) }];
+      return match === undefined ? [] : [{ item, positions: match.at, score: match.score * weight(item) }];
     })
     .toSorted((a, b) => b.score - a.score);
 };

@@ -1,7 +1,7 @@
 /** Names many nodes or services in few words: as ranges, as a short list, or by their number. */
 
 import type { NodeName } from '../inventory.ts';
-import { plural, sentenceList } from './durations.ts';
+import { plural, sentenceList } from './phrases.ts';
 
 /** Splits a name at its last number. */
 const NUMBERED = /^(?<before>.*?)(?<digits>\d{1,15})(?<after>\D*)$/u;
@@ -36,12 +36,12 @@ export const nodeRanges = (names: readonly string[]): string => {
 };
 
 /** "both nodes", "all 3 nodes" */
-export const allNodes = (total: number): string =>
+export const allNodesPhrase = (total: number): string =>
   total === 2 ? 'both nodes' : `all ${plural(total, 'node')}`;
 
 /** "node02", "node02 and node03", "all 3 nodes", "17 nodes". */
-export const onNodes = (nodes: readonly NodeName[], total: number): string => {
-  if (nodes.length > 1 && nodes.length === total) return allNodes(total);
+export const nodesPhrase = (nodes: readonly NodeName[], total: number): string => {
+  if (nodes.length > 1 && nodes.length === total) return allNodesPhrase(total);
   return nodes.length <= 3 ? sentenceList(nodes) : `${nodes.length} nodes`;
 };
 

@@ -66,7 +66,7 @@ export const sshCommandLine = (
 };
 
 /** Wraps the command in timeout(1), so that the node sends it SIGKILL after `seconds`. */
-export const killedAfter = (seconds: number, ...command: readonly string[]): readonly string[] => [
+export const withKillTimeout = (seconds: number, ...command: readonly string[]): readonly string[] => [
   'timeout',
   '-s',
   'KILL',

@@ -7,11 +7,11 @@ import type { CheckId, CheckTarget } from '../inventory.ts';
 import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
 /** The interval of secondary polls on a stable node, ms. With the confirming polls, a fault shows within 30 s. */
-export const CALM_INTERVAL_MS = 14_000;
+export const STABLE_INTERVAL_MS = 14_000;
 /** The same for a poll whose first answer proves a fault, such as a full disk. */
 export const RARE_INTERVAL_MS = 22_000;
 /** A cluster of at most this many nodes is polled at the full rate as a whole, after the start and at a new fault. */
-export const SMALL_CLUSTER = 10;
+export const SMALL_CLUSTER_NODES = 10;
 
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => ({
   fall: spec.fall ?? common.fall,
@@ -26,19 +26,26 @@ export const hasEnoughResults = (
 ): boolean => passesInRow > 0 || failuresInRow >= scheduleOf(target.spec, common).fall;
 
 /** The interval of a service's most frequent check, ms; the common interval if it has none. */
-export const signalsEveryMs = ({ checks }: Pick<Service, 'checks'>, { intervalMs }: CheckSchedule): number =>
+export const fastestCheckIntervalMs = (
+  { checks }: Pick<Service, 'checks'>,
+  { intervalMs }: CheckSchedule,
+): number =>
   checks.length === 0 ? intervalMs : Math.min(...checks.map((spec) => spec.intervalMs ?? intervalMs));
 
 /** The shortest poll interval in the cluster, ms. `ssh` is true if systemd snapshots are taken as well. */
-export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {
+export const fastestPollIntervalMs = (
+  { services }: Topology,
+  common: CheckSchedule,
+  ssh: boolean,
+): number => {
   const intervals = services.flatMap((service) =>
-    service.checks.length > 0 ? signalsEveryMs(service, common) : [],
+    service.checks.length > 0 ? fastestCheckIntervalMs(service, common) : [],
   );
   return Math.min(...intervals, ssh || intervals.length === 0 ? common.intervalMs : Infinity);
 };
 
 /** The longest poll interval of any of these checks, ms. */
-export const slowestMs = (
+export const slowestCheckIntervalMs = (
   checks: readonly { readonly id: CheckId }[],
   facts: ClusterFacts,
   { intervalMs }: CheckSchedule,
@@ -49,7 +56,7 @@ export const slowestMs = (
   );
 
 /** The shortest timeout of any of these checks, ms: if all timed out, none answered within this time. */
-export const leastTimeoutMs = (
+export const shortestTimeoutMs = (
   checks: readonly { readonly id: CheckId }[],
   facts: ClusterFacts,
   { timeoutMs }: CheckSchedule,
@@ -66,7 +73,7 @@ const MIN_STABLE_POLLS = 2;
  * least two polls. Checks with a longer interval than the common one count with the common one, because a caller that
  * waits for them requests extra polls.
  */
-export const stableMs = (
+export const stabilityPeriodMs = (
   topology: Topology,
   common: CheckSchedule,
   services: readonly ServiceName[],

@@ -1,11 +1,11 @@
 /** Looks up dependencies between services, and lists the checks and units that an inventory calls for. Pure. */
-import { appliesTo, kindOf } from '../checks/kinds.ts';
+import { appliesTo, checkKindOf } from '../checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
-import { checkId, doorTarget, instanceId } from '../inventory.ts';
+import { checkId, entryPointTarget, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
 import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
 import { SYSTEM_LEVEL } from '../topology.ts';
-import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
+import { expandUnitPatterns, hasUnit, matchesUnitPattern, unitNames } from './service-units.ts';
 
 /**
  * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. `may need`
@@ -47,7 +47,8 @@ export const mainServices = ({ services }: Pick<Topology, 'services'>): readonly
   services.filter((service) => !isSystemOrJob(service));
 
 /** Whether the dependent service fails without the dependency. */
-export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by === 'requires' || by === 'needs';
+export const isHardDependency = ({ by }: Pick<Dependency, 'by'>): boolean =>
+  by === 'requires' || by === 'needs';
 
 /** A service in the tree of dependencies, drawn once, under its strongest dependency. */
 export type DependencyNode = {
@@ -55,7 +56,7 @@ export type DependencyNode = {
   /** The kind of dependency on the parent; absent at a root. */
   readonly edge?: Dependency['by'];
   /** The service's other dependencies, which the tree does not draw. */
-  readonly also: readonly Dependency[];
+  readonly otherDependencies: readonly Dependency[];
   readonly children: readonly DependencyNode[];
 };
 
@@ -69,7 +70,7 @@ export const serviceByUnit = (topology: Topology, unit: UnitName): Service | und
 /** The TCP ports that the topology lists or checks for a service. */
 export const portsOf = ({ ports, checks }: Service): readonly number[] => [
   ...new Set([
-    ...checks.flatMap((check) => (kindOf(check).protocol === 'tcp' && check.port) || []),
+    ...checks.flatMap((check) => (checkKindOf(check).protocol === 'tcp' && check.port) || []),
     ...ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? port : [])),
   ]),
 ];
@@ -96,7 +97,7 @@ export const serviceTitle = (topology: Topology, name: ServiceName): string =>
   serviceByName(topology, name)?.title ?? name;
 
 /** `starts`, and everything that `next` leads to from them, directly or through others; nearest first. */
-export const closure = <T>(starts: Iterable<T>, next: (item: T) => Iterable<T>): T[] => {
+export const transitiveClosure = <T>(starts: Iterable<T>, next: (item: T) => Iterable<T>): T[] => {
   const visited = new Set(starts);
   // The iterator of a set also yields the items that are added meanwhile.
   for (const item of visited) {
@@ -131,7 +132,8 @@ export const requiredBy = (
   const visited = new Set([unit]);
   let frontier = [unit];
   while (frontier.length > 0) {
-    const isInFrontier = (required: UnitName): boolean => frontier.some((other) => fits(other, required));
+    const isInFrontier = (required: UnitName): boolean =>
+      frontier.some((other) => matchesUnitPattern(other, required));
     frontier = units
       .filter(({ name, requires }) => !visited.has(name) && exists(name) && requires.some(isInFrontier))
       .map(({ name }) => name);
@@ -171,24 +173,30 @@ export const dependentsOf = (topology: Topology, name: ServiceName): Dependency[
 
 /** Every service that this one may call, directly or through others, nearest first, itself excluded. */
 export const allDependencies = (topology: Topology, name: ServiceName): ServiceName[] =>
-  closure([name], (dependant) => dependenciesOf(topology, dependant).map(({ service }) => service)).slice(1);
+  transitiveClosure([name], (dependant) =>
+    dependenciesOf(topology, dependant).map(({ service }) => service),
+  ).slice(1);
 
 /**
  * Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself
  * excluded.
  */
-export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] =>
-  closure([name], (dependant) =>
+export const allHardDependencies = (topology: Topology, name: ServiceName): ServiceName[] =>
+  transitiveClosure([name], (dependant) =>
     dependenciesOf(topology, dependant)
-      .filter(isHard)
+      .filter(isHardDependency)
       .map(({ service }) => service),
   ).slice(1);
 
 /** Every service whose unit systemd starts only after this one's, directly or through others, itself excluded. */
 export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet<ServiceName> => {
   const firstService = serviceByName(topology, name);
-  const laterUnits = closure(firstService === undefined ? [] : unitNames(firstService), (earlierUnit) =>
-    topology.services.filter(({ after }) => after.some((unit) => fits(earlierUnit, unit))).flatMap(unitNames),
+  const laterUnits = transitiveClosure(
+    firstService === undefined ? [] : unitNames(firstService),
+    (earlierUnit) =>
+      topology.services
+        .filter(({ after }) => after.some((unit) => matchesUnitPattern(earlierUnit, unit)))
+        .flatMap(unitNames),
   );
   return new Set(
     topology.services
@@ -214,7 +222,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     // A dependency that is not placed yet closes a cycle; it cannot be a parent.
     const [parent] = dependencies
       .filter((dependency) => depthOf(dependency) >= 0)
-      .sort((a, b) => Number(isHard(b)) - Number(isHard(a)) || depthOf(b) - depthOf(a));
+      .sort((a, b) => Number(isHardDependency(b)) - Number(isHardDependency(a)) || depthOf(b) - depthOf(a));
     placed.set(name, {
       depth: parent === undefined ? 0 : depthOf(parent) + 1,
       parent,
@@ -238,7 +246,12 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     names.flatMap((child) => {
       const entry = placed.get(child);
       if (entry === undefined || entry.parent?.service !== name) return [];
-      return { service: child, edge: entry.parent?.by, also: entry.also, children: childrenOf(child) };
+      return {
+        service: child,
+        edge: entry.parent?.by,
+        otherDependencies: entry.also,
+        children: childrenOf(child),
+      };
     });
   return childrenOf(undefined);
 };
@@ -273,7 +286,7 @@ export const expectedTargets = (topology: Topology, inventory: Inventory): Check
       .filter((service) => node.services.includes(service.name))
       .flatMap((service) => checksOn(service, node.name).map((spec) => targetOf(node, service, spec))),
   ),
-  ...(topology.doors ?? []).map(doorTarget),
+  ...(topology.entryPoints ?? []).map(entryPointTarget),
 ];
 
 /** The service's data folder. The default is where systemd's `StateDirectory=` puts it. */
@@ -300,11 +313,11 @@ export const watchedUnits = (
   const names = [...topology.services, ...topology.firstBoot.steps]
     .filter((owner) => runsOn(owner, node))
     .flatMap(unitNames);
-  return snapshot === undefined ? names : unitsThere(names, snapshot);
+  return snapshot === undefined ? names : expandUnitPatterns(names, snapshot);
 };
 
 /** Expected time until all `units` are up, ms. Each starts once its dependencies among them are up. */
-export const expectedMs = (topology: Topology, units: readonly UnitName[]): number => {
+export const expectedStartupMs = (topology: Topology, units: readonly UnitName[]): number => {
   const readyMs = new Map<UnitName, number>();
   const readyAt = (name: UnitName): number => {
     const cachedMs = readyMs.get(name);
@@ -323,5 +336,5 @@ export const expectedMs = (topology: Topology, units: readonly UnitName[]): numb
 };
 
 /** The units of other accounts that hold an entry point on the node. Only their ports and their logs can be seen. */
-export const foreignUnits = ({ doors = [] }: Topology, node: string): readonly UnitName[] =>
-  doors.flatMap(({ holder, userUnit }) => (holder?.node === node ? (userUnit ?? []) : []));
+export const otherAccountUnits = ({ entryPoints = [] }: Topology, node: string): readonly UnitName[] =>
+  entryPoints.flatMap(({ holder, userUnit }) => (holder?.node === node ? (userUnit ?? []) : []));

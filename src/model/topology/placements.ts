@@ -19,11 +19,11 @@ export type Placement = {
   /** The index in `Placements.all`. */
   readonly index: number;
   /** The index of its node in the inventory. */
-  readonly at: number;
+  readonly nodeIndex: number;
 };
 
-export type ServicePlaces = {
-  readonly places: readonly Placement[];
+export type ServicePlacements = {
+  readonly placements: readonly Placement[];
   readonly ids: readonly InstanceId[];
   /** By node index: the index in `places` of the instance on that node. */
   readonly slots: readonly (number | undefined)[];
@@ -32,7 +32,7 @@ export type ServicePlaces = {
 export type Placements = {
   /** Service by service in the topology's order, node by node in the inventory's. */
   readonly all: readonly Placement[];
-  readonly byService: ReadonlyMap<ServiceName, ServicePlaces>;
+  readonly byService: ReadonlyMap<ServiceName, ServicePlacements>;
   /** By node index; within a node in the node's own order of services. */
   readonly byNode: readonly (readonly Placement[])[];
 };
@@ -41,21 +41,21 @@ const cache = new WeakMap<Inventory, { readonly topology: Topology; readonly pla
 
 const buildPlacements = (topology: Topology, inventory: Inventory): Placements => {
   const all: Placement[] = [];
-  const byService = new Map<ServiceName, ServicePlaces>();
+  const byService = new Map<ServiceName, ServicePlacements>();
   for (const service of topology.services) {
-    const places: Placement[] = [];
+    const placements: Placement[] = [];
     const slots = inventory.nodes.map(({ name: node, services }, at) => {
       if (!services.includes(service.name)) return undefined;
       const id = instanceId(service.name, node);
       const checks = checksOn(service, node).map((spec) => checkId(id, spec.id));
-      const slot = places.length;
-      places.push({ id, service, node, checks, index: all.length + slot, at });
+      const slot = placements.length;
+      placements.push({ id, service, node, checks, index: all.length + slot, nodeIndex: at });
       return slot;
     });
-    all.push(...places);
-    byService.set(service.name, { places, ids: places.map(({ id }) => id), slots });
+    all.push(...placements);
+    byService.set(service.name, { placements, ids: placements.map(({ id }) => id), slots });
   }
-  const byNodeIndex = Map.groupBy(all, ({ at }) => at);
+  const byNodeIndex = Map.groupBy(all, ({ nodeIndex }) => nodeIndex);
   const byNode = inventory.nodes.map(({ services }, at) => {
     const order = new Map(services.map((name, index) => [name, index]));
     const nodePlacements = byNodeIndex.get(at) ?? [];
@@ -67,15 +67,15 @@ const buildPlacements = (topology: Topology, inventory: Inventory): Placements =
 };
 
 /** Returns the same object for the same topology and inventory. */
-export const placesOf = (topology: Topology, inventory: Inventory): Placements => {
+export const placementsOf = (topology: Topology, inventory: Inventory): Placements => {
   const cached = cache.get(inventory);
   if (cached?.topology === topology) return cached.places;
-  const places = buildPlacements(topology, inventory);
-  cache.set(inventory, { topology, places });
-  return places;
+  const placements = buildPlacements(topology, inventory);
+  cache.set(inventory, { topology, places: placements });
+  return placements;
 };
 
-const NO_PLACEMENTS: ServicePlaces = { places: [], ids: [], slots: [] };
+const NO_PLACEMENTS: ServicePlacements = { placements: [], ids: [], slots: [] };
 
-export const placementsIn = ({ byService }: Placements, name: ServiceName): ServicePlaces =>
+export const placementsIn = ({ byService }: Placements, name: ServiceName): ServicePlacements =>
   byService.get(name) ?? NO_PLACEMENTS;

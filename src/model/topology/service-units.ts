@@ -2,7 +2,7 @@
 
 import type { NodeUnits, UnitFacts } from '../observation.ts';
 import type { Service, Step, UnitName } from '../topology.ts';
-import { unitIn } from '../unit.ts';
+import { unitIn } from '../unit-state.ts';
 
 /** A unit name, or a pattern for the instances of a template. */
 type UnitOwner = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
@@ -10,14 +10,15 @@ type UnitOwner = { readonly unit: UnitName; readonly moreUnits?: readonly UnitNa
 /** The text that may stand for the `*`. The names come from nodes and are used in commands. */
 const INSTANCE_NAME = /^[\w:.@\\-]{1,200}$/u;
 
-export const isPattern = (name: UnitName): boolean => name.includes('*');
+export const isUnitGlob = (name: UnitName): boolean => name.includes('*');
 
 /** Whether the name is this one, or fits this pattern. */
-export const fits = (pattern: UnitName, unit: UnitName): boolean => {
+export const matchesUnitPattern = (pattern: UnitName, unit: UnitName): boolean => {
   if (pattern === unit) return true;
   const star = pattern.indexOf('*');
   if (star === -1) return false;
-  const [prefix, suffix] = [pattern.slice(0, star), pattern.slice(star + 1)];
+  const prefix = pattern.slice(0, star);
+  const suffix = pattern.slice(star + 1);
   return (
     unit.length >= pattern.length &&
     unit.startsWith(prefix) &&
@@ -30,35 +31,35 @@ export const fits = (pattern: UnitName, unit: UnitName): boolean => {
 export const unitNames = ({ unit, moreUnits = [] }: UnitOwner): readonly UnitName[] => [unit, ...moreUnits];
 
 export const hasUnit = ({ unit, moreUnits }: UnitOwner, name: UnitName): boolean =>
-  fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
+  matchesUnitPattern(unit, name) || moreUnits?.some((other) => matchesUnitPattern(other, name)) === true;
 
 /** Whether the service may consist of more than one unit on a node. */
 export const hasSeveralUnits = ({ unit, moreUnits }: UnitOwner): boolean =>
-  moreUnits !== undefined || isPattern(unit);
+  moreUnits !== undefined || isUnitGlob(unit);
 
 /** A set of unit names whose `has` also matches patterns. */
 export type UnitSet = Pick<ReadonlySet<UnitName>, 'has'>;
 
 export const unitSet = (names: readonly UnitName[]): UnitSet => {
   const exact = new Set(names);
-  const patterns = names.filter(isPattern);
+  const patterns = names.filter(isUnitGlob);
   return patterns.length === 0
     ? exact
-    : { has: (name) => exact.has(name) || patterns.some((pattern) => fits(pattern, name)) };
+    : { has: (name) => exact.has(name) || patterns.some((pattern) => matchesUnitPattern(pattern, name)) };
 };
 
 /** `ceph-osd@2` comes before `ceph-osd@10`. */
 export const byUnitName = new Intl.Collator('en', { numeric: true }).compare;
 
 /** Expands each pattern to the node's units. A pattern without a match stays: systemctl and journalctl accept it. */
-export const unitsThere = (
+export const expandUnitPatterns = (
   names: readonly UnitName[],
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitName[] => {
-  if (!names.some(isPattern)) return names;
+  if (!names.some(isUnitGlob)) return names;
   const nodeUnits = (snapshot?.units ?? []).map(({ unit }) => unit);
   const expanded = names.flatMap((name) => {
-    const matches = isPattern(name) ? nodeUnits.filter((unit) => fits(name, unit)) : [];
+    const matches = isUnitGlob(name) ? nodeUnits.filter((unit) => matchesUnitPattern(name, unit)) : [];
     return matches.length === 0 ? [name] : matches.toSorted(byUnitName);
   });
   return [...new Set(expanded)];
@@ -69,7 +70,7 @@ export const unitsOf = (
   service: Service | Step,
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitFacts[] =>
-  unitsThere(unitNames(service), snapshot).flatMap((name) => unitIn(snapshot, name) ?? []);
+  expandUnitPatterns(unitNames(service), snapshot).flatMap((name) => unitIn(snapshot, name) ?? []);
 
 /** Marks the units of the account's own systemd (`systemctl --user`). systemd allows no slash in names. */
 const USER_UNIT_PREFIX = 'user/';

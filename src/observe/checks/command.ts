@@ -1,16 +1,16 @@
 /** Runs the command of a check on its node, as the ssh user, and compares the result with what the check expects. */
 import type { Clock } from '../../lib/clock.ts';
-import { type Check, COMMAND_TIMEOUT_MS, type TextAnswer } from '../../model/checks/kinds.ts';
+import { type Check, COMMAND_TIMEOUT_MS, type TextResponse } from '../../model/checks/kinds.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { sanitiseOutput } from '../../model/text/sanitise.ts';
-import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
-import type { OwnSchedule } from '../../model/topology.ts';
-import type { Link, RunResult } from '../ssh/types.ts';
-import { failed, type Outcome, probeFailure, readOrFail } from './failure.ts';
-import { BODY_KEPT_CHARS } from './http-answer.ts';
+import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
+import type { ScheduleOverrides } from '../../model/topology.ts';
+import type { RunResult, SshConnection } from '../ssh/types.ts';
+import { failedOutcome, type ProbeOutcome, probeFailure, readOrFail } from './failure.ts';
+import { BODY_KEPT_CHARS } from './http-response.ts';
 import { startStopwatch } from './timing.ts';
 
-type Spec = Check<'command'> & OwnSchedule;
+type Spec = Check<'command'> & ScheduleOverrides;
 
 /** Shows that the node has run the line, and not a forced command instead. */
 const BEGIN_MARKER = 'plasmatop:begin';
@@ -31,42 +31,46 @@ export const readCommand = (
   exit: number,
   stdout: string,
   stderr: string,
-): Outcome<TextAnswer> => {
-  const [outputLines, errors] = [linesIn(stdout), linesIn(stderr)];
+): ProbeOutcome<TextResponse> => {
+  const outputLines = linesIn(stdout);
+  const errors = linesIn(stderr);
   const lines = [...outputLines, ...errors];
   const lineWith = (source: string): string | undefined => {
     const pattern = new RegExp(source, 'u');
     return lines.find((line) => pattern.test(line));
   };
   const failureLine = spec.fails === undefined ? undefined : lineWith(spec.fails);
-  const response: TextAnswer = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
+  const response: TextResponse = { kind: 'text', body: sanitiseOutput(lines.join('\n'), BODY_KEPT_CHARS) };
   if (!spec.exit.includes(exit)) {
     // Programs print the conclusion of an error last. An indented line only continues the line before it.
     const lastError = errors.findLast((line) => /^\S/u.test(line)) ?? errors.at(-1);
     const reason = failureLine ?? lastError ?? outputLines[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
-    return { answer: { ...response, json: { exit } }, failure: probeFailure('status', reason) };
+    return { response: { ...response, json: { exit } }, failure: probeFailure('status', reason) };
   }
   if (failureLine !== undefined)
-    return { answer: response, failure: probeFailure('body', `says "${failureLine.trim()}"`) };
-  if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer: response };
+    return { response, failure: probeFailure('body', `says "${failureLine.trim()}"`) };
+  if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { response };
   return {
-    answer: response,
+    response,
     failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'prints nothing'),
   };
 };
 
-const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): Outcome => {
-  const hungOutcome = failed('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
+const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): ProbeOutcome => {
+  const hungOutcome = failedOutcome('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
   const isLate = result.durationMs >= timeoutMs;
   if (!result.ok)
     // Even SIGKILL does not end a process that is blocked on disk I/O.
-    return isLate && result.printed?.includes(BEGIN_MARKER)
+    return isLate && result.partialStdout?.includes(BEGIN_MARKER)
       ? hungOutcome
-      : failed('unasked', `not asked: ${result.failure.detail}`);
+      : failedOutcome('unasked', `not asked: ${result.failure.detail}`);
   const { exitCode, stdout, stderr } = result;
   const markerIndex = stdout.indexOf(BEGIN_MARKER);
   if (markerIndex === -1 || NOT_RUN_EXIT_CODES.includes(exitCode))
-    return failed('not-run', `not run: ${linesIn(stderr).at(-1) ?? 'the node allows no such command'}`);
+    return failedOutcome(
+      'not-run',
+      `not run: ${linesIn(stderr).at(-1) ?? 'the node allows no such command'}`,
+    );
   if (isLate && KILLED_EXIT_CODES.includes(exitCode)) return hungOutcome;
   const hasPattern = (spec.matches ?? spec.fails) !== undefined;
   return readOrFail(
@@ -78,19 +82,20 @@ const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): Outcome =>
 /** Runs a command check. `connection` is undefined if ssh is off for the node. Never rejects. */
 export const probeCommand = async (
   spec: Spec,
-  connection: Pick<Link, 'runLine'> | undefined,
+  connection: Pick<SshConnection, 'runLine'> | undefined,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<ProbeResult> => {
   const { timeoutMs = COMMAND_TIMEOUT_MS } = spec;
   const stopwatch = startStopwatch(clock);
   // Some programs do not end on TERM while they wait for their server.
-  const line = remoteSequence([['echo', BEGIN_MARKER], killedAfter(timeoutMs / 1000, ...spec.run)]);
+  const line = remoteSequence([['echo', BEGIN_MARKER], withKillTimeout(timeoutMs / 1000, ...spec.run)]);
   const result = await connection?.runLine(line, {
     timeoutMs: timeoutMs + SSH_OVERHEAD_MS,
     signal,
     maxBytes: MAX_BYTES,
   });
-  if (result === undefined) return stopwatch.result(failed('not-run', 'not run: ssh is off for the node'));
+  if (result === undefined)
+    return stopwatch.result(failedOutcome('not-run', 'not run: ssh is off for the node'));
   return stopwatch.result(outcomeOf(spec, result, timeoutMs));
 };

@@ -14,10 +14,10 @@ import {
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckId, CheckTarget } from '../../model/inventory.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
-import { type CheckSpec, DOOR, type ServiceName } from '../../model/topology.ts';
+import { type CheckSpec, ENTRY_POINT_SERVICE, type ServiceName } from '../../model/topology.ts';
 import { certificateError, readCertificate, withCertificate } from './certificate.ts';
-import { type Outcome, probeResult, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
-import { type Reaching, type Route, reachTcp } from './reach.ts';
+import { openTcpConnection, type PendingConnect, type SshForwarder } from './connect.ts';
+import { type ProbeOutcome, type ProbeStage, probeResult, TLS_MATERIAL_CODE } from './failure.ts';
 import { startStopwatch } from './timing.ts';
 
 /** How long a connection stays open after its certificate was refused. */
@@ -40,15 +40,15 @@ export type Credentials = Pick<ProbeTls, 'ca' | 'cert' | 'key'> & {
 };
 
 /** One attempt to connect. Its fields are filled in as it proceeds. */
-export type Connection = {
-  /** The phase in progress; 'answer' once connected. */
-  stage: Stage;
+export type DialAttempt = {
+  /** The phase in progress; 'response' once connected. */
+  stage: ProbeStage;
   /** How long each finished phase took. */
   readonly laps: { -readonly [Phase in 'dnsMs' | 'connectMs' | 'tlsMs']?: Phases[Phase] };
   /** Monotonic time at which the attempt began. */
-  readonly begunMs: number;
+  readonly startedMs: number;
   certificate?: Certificate | undefined;
-  reaching?: Reaching;
+  pendingConnect?: PendingConnect;
   socket?: Socket;
   /** The socket's first error. A TLS alert arrives here before undici reports its consequence ("other side closed"). */
   error?: Error;
@@ -72,7 +72,7 @@ export type DiallerOptions = {
   readonly tls: ProbeTls;
   readonly credentials?: ReadonlyMap<ServiceName, Credentials>;
   readonly clock: Clock;
-  readonly routeTo: (target: CheckTarget) => Route | undefined;
+  readonly routeTo: (target: CheckTarget) => SshForwarder | undefined;
 };
 
 export type Dialler = ReturnType<typeof createDialler>;
@@ -91,7 +91,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
   const curveByCheck = new Map<CheckId, keyof typeof contextsByCurve>();
   /** A check that sends a secret keeps the stronger key exchange, and an entry point gets a browser's settings. */
   const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
-    service !== DOOR &&
+    service !== ENTRY_POINT_SERVICE &&
     !credentials?.has(service) &&
     !tls.cert &&
     !('path' in spec && spec.path.includes('?'));
@@ -129,12 +129,12 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    * Starts to connect, and later calls `onEnd` once, unless the attempt is stopped. Throws if the configured certificates
    * cannot be used.
    */
-  const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): Connection => {
+  const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): DialAttempt => {
     const { spec, host, port, serverName } = target;
     let context = usesTls(spec) ? secureContext(target) : undefined;
     const { lap } = startStopwatch(clock);
     const stage = isIP(host) === 0 ? 'name' : 'connect';
-    const connection: Connection = { stage, laps: {}, begunMs: clock.monotonic() };
+    const connection: DialAttempt = { stage, laps: {}, startedMs: clock.monotonic() };
 
     const trackSocket = (socket: Socket): void => {
       connection.socket = socket;
@@ -180,7 +180,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         connection.certificate = readCertificate(peer);
         if (curve !== 'auto' && mayUseX25519(target) && hasNegotiatedX25519(socket))
           curveByCheck.set(target.id, 'X25519');
-        connection.stage = 'answer';
+        connection.stage = 'response';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());
         // The server gets time to finish the handshake, because it would log a broken one as an error.
         if (error) {
@@ -193,7 +193,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     };
 
     const connectTcp = (): void => {
-      connection.reaching = reachTcp({
+      connection.pendingConnect = openTcpConnection({
         host,
         port,
         needsSocket: spec.kind === 'grpc',
@@ -204,7 +204,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         },
         onReached: (tcp) => {
           connection.laps.connectMs = lap();
-          connection.stage = context ? 'tls' : 'answer';
+          connection.stage = context ? 'tls' : 'response';
           if (context) return startTls(tcp);
           trackSocket(tcp);
           onEnd(tcp);
@@ -221,7 +221,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     target: CheckTarget,
     certificate: Certificate | undefined,
     measured: Pick<ProbeResult, 'atMs' | 'phases'>,
-    outcome: Outcome,
+    outcome: ProbeOutcome,
   ): ProbeResult => {
     const failure =
       outcome.failure && withCertificate(outcome.failure, certificate, target.serverName, clock.now());

@@ -6,20 +6,27 @@ import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import { type DecodedPacket, decode, encode, type Packet, RECURSION_DESIRED, streamEncode } from 'dns-packet';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
+import type { Check, DnsResponse } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { plural } from '../../model/text/durations.ts';
-import { failed, failureOf, type Outcome, overdueFailure, probeFailure, readOrFail } from './failure.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { connectToHost } from './connect.ts';
+import {
+  failedOutcome,
+  failureOf,
+  overdueFailure,
+  type ProbeOutcome,
+  probeFailure,
+  readOrFail,
+} from './failure.ts';
 import type { Handshake } from './handshake.ts';
-import { reach } from './reach.ts';
 import { type ProbeOptions, probeTcp } from './tcp.ts';
 import { type Laps, startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
 type Decoded = DecodedPacket & { readonly rcode: string };
 
-type DnsOutcome = Outcome<DnsAnswer>;
+type DnsOutcome = ProbeOutcome<DnsResponse>;
 
 const MAX_ADDRESSES = 16;
 const HEADER_BYTES = 12;
@@ -40,32 +47,32 @@ const recordsOf = ({ answers = [] }: Decoded, type: 'A' | 'CNAME'): string[] =>
   answers.flatMap((record) => (record.type === type ? [record.data] : []));
 
 /** Parses a datagram as the answer to `spec` with this `id`; undefined when it answers another question. */
-export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): DnsOutcome | undefined => {
+export const readDnsResponse = (message: Buffer, id: number, spec: Check<'dns'>): DnsOutcome | undefined => {
   if (message.length < HEADER_BYTES || message.readUInt16BE(0) !== id) return undefined;
   let packet: Decoded;
   try {
     packet = decode(message) as Decoded;
   } catch {
-    return failed('protocol', `${message.length} bytes that are not DNS`);
+    return failedOutcome('protocol', `${message.length} bytes that are not DNS`);
   }
   // `decode` does not throw on a truncated message, and would return an address with three octets.
   if ((decode.bytes ?? 0) > message.length)
-    return failed('protocol', `an answer cut short after ${message.length} bytes`);
-  if (packet.type !== 'response') return failed('protocol', 'the query was echoed instead of answered');
+    return failedOutcome('protocol', `an answer cut short after ${message.length} bytes`);
+  if (packet.type !== 'response')
+    return failedOutcome('protocol', 'the query was echoed instead of answered');
   if (!isOurQuestion(packet, spec)) return undefined;
 
   const addresses = recordsOf(packet, 'A').slice(0, MAX_ADDRESSES);
-  const response: DnsAnswer = { kind: 'dns', rcode: packet.rcode, addresses };
-  if (spec.rcode !== undefined && response.rcode === spec.rcode) return { answer: response };
-  if (response.rcode !== 'NOERROR')
-    return { answer: response, failure: probeFailure('status', response.rcode) };
-  if (spec.address !== undefined && addresses.includes(spec.address)) return { answer: response };
+  const response: DnsResponse = { kind: 'dns', rcode: packet.rcode, addresses };
+  if (spec.rcode !== undefined && response.rcode === spec.rcode) return { response };
+  if (response.rcode !== 'NOERROR') return { response, failure: probeFailure('status', response.rcode) };
+  if (spec.address !== undefined && addresses.includes(spec.address)) return { response };
   const alias = recordsOf(packet, 'CNAME').at(-1);
   const noAddressText = alias === undefined ? 'no address' : `an alias without an address, ${alias}`;
   const actual = addresses.length > 0 ? addresses.join(', ') : noAddressText;
   const suffix = packet.flag_tc ? ' (truncated answer)' : '';
   return {
-    answer: response,
+    response,
     failure: probeFailure(
       'body',
       `${spec.query} is ${actual}, expected ${spec.rcode ?? spec.address}${suffix}`,
@@ -83,10 +90,10 @@ const questionOf = (spec: Check<'dns'>, id: number): Packet => ({
 /** Over TCP, each message has a two-byte length prefix (RFC 1035, section 4.2.2). */
 const tcpHandshake = (spec: Check<'dns'>, id: number): Handshake<DnsOutcome> => ({
   request: streamEncode(questionOf(spec, id)),
-  isWhole: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
+  isComplete: (received) => received.length >= 2 && received.length >= 2 + received.readUInt16BE(0),
   read: (received) =>
-    readDnsAnswer(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ??
-    failed('protocol', 'an answer to another query'),
+    readDnsResponse(received.subarray(2, 2 + received.readUInt16BE(0)), id, spec) ??
+    failedOutcome('protocol', 'an answer to another query'),
 });
 
 /** Asks the target for the A record of `spec.query`; never rejects. `random` in [0, 1) gives the id of the question. */
@@ -108,11 +115,11 @@ export const probeDns = (
     const end = (outcome: DnsOutcome): void => {
       endDeadline();
       pendingConnect.stop();
-      if (outcome.answer !== undefined) laps.firstByteMs = stopwatch.lap();
+      if (outcome.response !== undefined) laps.firstByteMs = stopwatch.lap();
       resolve(stopwatch.result(outcome, laps));
     };
 
-    const pendingConnect = reach<DnsOutcome>({
+    const pendingConnect = connectToHost<DnsOutcome>({
       host: target.host,
       onResolved: () => {
         laps.dnsMs = stopwatch.lap();
@@ -121,7 +128,7 @@ export const probeDns = (
         const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
         socket.on('error', onFailed);
         socket.on('message', (message) => {
-          const reading = readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
+          const reading = readOrFail(() => readDnsResponse(message, id, spec), message.length > SHORT_BYTES);
           if (reading === undefined) {
             unrelatedReplies += 1;
             return;
@@ -144,8 +151,10 @@ export const probeDns = (
 
     const endDeadline = startDeadline(timeoutMs, signal, (cause) => {
       if (cause === 'timeout' && unrelatedReplies > 0)
-        return end(failed('protocol', `${plural(unrelatedReplies, 'answer')}, none to the question asked`));
-      const stage = laps.dnsMs === undefined && isIP(target.host) === 0 ? 'name' : 'answer';
+        return end(
+          failedOutcome('protocol', `${plural(unrelatedReplies, 'answer')}, none to the question asked`),
+        );
+      const stage = laps.dnsMs === undefined && isIP(target.host) === 0 ? 'name' : 'response';
       end({ failure: overdueFailure(cause, stage, timeoutMs, pendingConnect.refusal()) });
     });
   });

@@ -1,22 +1,25 @@
 /** Maps errors of Node, undici and OpenSSL to the kinds of probe failures. All error codes are listed here. */
-import { unreadText } from '../../facts/readable.ts';
+import { unreadText } from '../../facts/unreadable-observations.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { tryRead } from '../../lib/try-read.ts';
-import type { Answer } from '../../model/checks/kinds.ts';
+import type { CheckResponse } from '../../model/checks/kinds.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 
 export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
 
 /** The outcome of a probe: the answer, if one came, and the failure, if there is one. */
-export type Outcome<KindResponse = Answer> =
-  | { readonly answer: KindResponse; readonly failure?: undefined }
-  | { readonly answer?: KindResponse; readonly failure: ProbeFailure };
+export type ProbeOutcome<KindResponse = CheckResponse> =
+  | { readonly response: KindResponse; readonly failure?: undefined }
+  | { readonly response?: KindResponse; readonly failure: ProbeFailure };
 
 /** Combines an outcome with the start time, the phase durations and the TLS details of its probe. */
-export const probeResult = (measured: Omit<ProbeResult, 'ok' | 'answer'>, outcome: Outcome): ProbeResult =>
+export const probeResult = (
+  measured: Omit<ProbeResult, 'ok' | 'response'>,
+  outcome: ProbeOutcome,
+): ProbeResult =>
   outcome.failure === undefined
-    ? { ...measured, ok: true, answer: outcome.answer }
+    ? { ...measured, ok: true, response: outcome.response }
     : { ...measured, ...outcome, ok: false };
 
 /** Code of plasmatop's own error for a configured authority, certificate or key that OpenSSL cannot use. */
@@ -34,7 +37,9 @@ export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailu
 });
 
 /** Creates the outcome of a probe that failed without an answer. */
-export const failed = (kind: ProbeFailureKind, detail: string) => ({ failure: probeFailure(kind, detail) });
+export const failedOutcome = (kind: ProbeFailureKind, detail: string) => ({
+  failure: probeFailure(kind, detail),
+});
 
 /**
  * Returns the result of `read`, or the failure `unread` if it throws. With `mayBeSlow`, exceeding the time limit of
@@ -43,9 +48,9 @@ export const failed = (kind: ProbeFailureKind, detail: string) => ({ failure: pr
 export const readOrFail = <T>(
   read: () => T,
   mayBeSlow: boolean,
-): T | { readonly answer?: undefined; readonly failure: ProbeFailure } => {
+): T | { readonly response?: undefined; readonly failure: ProbeFailure } => {
   const attempt = tryRead(read, mayBeSlow);
-  return attempt.ok ? attempt.value : failed('unread', unreadText(attempt.why));
+  return attempt.ok ? attempt.value : failedOutcome('unread', unreadText(attempt.why));
 };
 
 type Entry = readonly [kind: ProbeFailureKind, message?: string];
@@ -166,13 +171,13 @@ export const failureOf = (error: unknown): ProbeFailure => {
 };
 
 /** The part of a probe that was in progress. */
-export type Stage = keyof typeof TIMEOUT_TEXTS;
+export type ProbeStage = keyof typeof TIMEOUT_TEXTS;
 
 const TIMEOUT_TEXTS = {
   name: 'no answer from the resolver within',
   connect: 'no connection within',
   tls: 'connected, but no TLS within',
-  answer: 'no answer within',
+  response: 'no answer within',
   body: 'answer begun, but unfinished after',
 };
 
@@ -182,7 +187,7 @@ const TIMEOUT_TEXTS = {
  */
 export const overdueFailure = (
   cause: 'timeout' | 'aborted',
-  stage: Stage,
+  stage: ProbeStage,
   timeoutMs: number,
   refusal?: unknown,
 ): ProbeFailure => {

@@ -2,7 +2,7 @@
 import { Client } from 'undici';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import { type Connection, type Dialler, type DiallerOptions, usesTls } from './dial.ts';
+import { type DialAttempt, type Dialler, type DiallerOptions, usesTls } from './dial.ts';
 
 /** Longer than usual poll intervals; the server's own Keep-Alive hint may shorten it. */
 const KEEP_ALIVE_MS = 120_000;
@@ -16,7 +16,7 @@ export type Channel = {
   readonly server: string;
   readonly client: Client;
   /** The client's newest connection; absent before its first request. */
-  connection?: Connection;
+  connection?: DialAttempt;
   /** Called whenever data has arrived, before it is parsed. */
   onData?: (() => void) | undefined;
   /** The time to the first byte of the last response. */
@@ -74,7 +74,7 @@ export const createChannelPool = (
   const drop = async (channel: Channel): Promise<void> => {
     openChannels.delete(channel);
     // While connecting, the client does not know its socket yet and would not close it.
-    channel.connection?.reaching?.stop();
+    channel.connection?.pendingConnect?.stop();
     channel.connection?.socket?.destroy();
     await channel.client.destroy();
   };

@@ -11,23 +11,29 @@ import { SHORT_BYTES } from '../../lib/try-read.ts';
 import { acceptsStatus, type Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { share } from '../../model/share.ts';
-import { DOOR, type OwnSchedule } from '../../model/topology.ts';
+import { reuseIfEqual } from '../../model/structural-sharing.ts';
+import { ENTRY_POINT_SERVICE, type ScheduleOverrides } from '../../model/topology.ts';
 import type { Dialler, DiallerOptions } from './dial.ts';
 import {
   failureOf,
-  type Outcome,
   overdueFailure,
   type ProbeFailure,
+  type ProbeOutcome,
+  type ProbeStage,
   probeFailure,
   readOrFail,
-  type Stage,
 } from './failure.ts';
-import { grpcRequest, readGrpcReply } from './grpc-answer.ts';
-import { type HttpReply, hasOwnPattern, narrowed, readReply, readsMetrics } from './http-answer.ts';
+import { grpcRequest, readGrpcReply } from './grpc-health.ts';
 import { type Channel, createChannelPool, originOf, serverOf } from './http-pool.ts';
-import { createMask, type Mask } from './mask.ts';
-import { createPeriods, type IsCalm } from './renewal.ts';
+import {
+  filterMetricLines,
+  type HttpReply,
+  hasCustomPattern,
+  readReply,
+  readsMetrics,
+} from './http-response.ts';
+import { createMask, type Mask } from './mask-credentials.ts';
+import { createRenewalPeriods, type IsNodeStable } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 const BODY_MAX_BYTES = 65_536;
@@ -39,7 +45,7 @@ const RESPONSE_SIZE_FACTOR = 4;
 /** The gRPC fields that are read from the headers or trailers. */
 const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
 
-type ExchangeSpec = Check<'http' | 'grpc'> & OwnSchedule;
+type ExchangeSpec = Check<'http' | 'grpc'> & ScheduleOverrides;
 
 type Exchange = {
   readonly request: {
@@ -49,7 +55,7 @@ type Exchange = {
     readonly body?: Buffer;
   };
   readonly maxBytes: number;
-  readonly read: (reply: HttpReply) => Outcome;
+  readonly read: (reply: HttpReply) => ProbeOutcome;
 };
 
 export const exchangeOf = (spec: ExchangeSpec): Exchange =>
@@ -85,36 +91,43 @@ const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
 
 /** Decompresses a gzip body up to `maxBytes`. A server may use gzip if the request has no Accept-Encoding. */
 const decompress = (reply: HttpReply, maxBytes: number): HttpReply => {
-  if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.broken !== undefined) return reply;
+  if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.bodyError !== undefined) return reply;
   try {
     const body = gunzipSync(reply.body, { maxOutputLength: maxBytes });
     return { ...reply, contentEncoding: undefined, body };
   } catch (error) {
     const isLarge = codeOf(error) === 'ERR_BUFFER_TOO_LARGE';
-    return { ...reply, broken: isLarge ? tooLarge(maxBytes) : probeFailure('body', 'broken gzip') };
+    return { ...reply, bodyError: isLarge ? tooLarge(maxBytes) : probeFailure('body', 'broken gzip') };
   }
 };
 
 const tooLarge = (maxBytes: number): ProbeFailure =>
   probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
 
-const parseReply = (spec: ExchangeSpec, received: HttpReply, mask: Mask): Outcome => {
+const parseReply = (spec: ExchangeSpec, received: HttpReply, mask: Mask): ProbeOutcome => {
   const { read, maxBytes } = exchangeOf(spec);
   const decompressed = decompress(received, maxBytes);
-  const canFilter = spec.kind !== 'grpc' && decompressed.broken === undefined;
-  const reply = canFilter ? { ...decompressed, body: narrowed(spec, decompressed.body) } : decompressed;
-  const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
+  const canFilter = spec.kind !== 'grpc' && decompressed.bodyError === undefined;
+  const reply = canFilter
+    ? { ...decompressed, body: filterMetricLines(spec, decompressed.body) }
+    : decompressed;
+  const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasCustomPattern(spec));
   return readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
 };
 
-const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: Outcome }>();
+const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readonly outcome: ProbeOutcome }>();
 
 /** Compares the bodies byte by byte, and all other fields deeply. */
 const isSameReply = ({ body, ...head }: HttpReply, { body: otherBody, ...otherHead }: HttpReply): boolean =>
-  Buffer.compare(body, otherBody) === 0 && share(head, otherHead) === head;
+  Buffer.compare(body, otherBody) === 0 && reuseIfEqual(head, otherHead) === head;
 
 /** Most replies equal the previous one. They reuse its outcome object, so that they are not parsed again. */
-const parseReplyCached = (target: CheckTarget, spec: ExchangeSpec, reply: HttpReply, mask: Mask): Outcome => {
+const parseReplyCached = (
+  target: CheckTarget,
+  spec: ExchangeSpec,
+  reply: HttpReply,
+  mask: Mask,
+): ProbeOutcome => {
   const last = lastReplies.get(target);
   if (last && isSameReply(last.reply, reply)) return last.outcome;
   const outcome = parseReply(spec, reply, mask);
@@ -206,19 +219,19 @@ const createReplyBuffer = (spec: ExchangeSpec, maxBytes: number, mask: Mask) => 
       bodyBytes = 0;
     },
     /** Undefined until the head has arrived. */
-    reply: (broken: ProbeFailure | undefined): HttpReply | undefined =>
-      head && { ...head, fields: grpcFields, body: Buffer.concat(chunks), broken },
+    reply: (bodyError: ProbeFailure | undefined): HttpReply | undefined =>
+      head && { ...head, fields: grpcFields, body: Buffer.concat(chunks), bodyError },
   };
 };
 
 /** Creates the HTTP prober. It opens no connection before the first probe. */
 export const createHttpProbe = (
   dialler: Dialler,
-  options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number; readonly isCalm?: IsCalm },
+  options: Omit<DiallerOptions, 'routeTo'> & { readonly timeoutMs: number; readonly isStable?: IsNodeStable },
 ): HttpProbe => {
   const { credentials, clock } = options;
   const pool = createChannelPool(dialler, options);
-  const renewalPeriodOf = createPeriods(options.isCalm);
+  const renewalPeriodOf = createRenewalPeriods(options.isStable);
 
   /** One request and its answer. `extraMs` is added to the timeout. */
   const exchange = (
@@ -247,33 +260,34 @@ export const createHttpProbe = (
       let redirects = 0;
 
       const hasNewConnection = (): boolean => channel.connection !== initialConnection;
-      const stage = (): Stage => {
+      const stage = (): ProbeStage => {
         if (headMs !== undefined) return 'body';
-        return sentMs === undefined ? (channel.connection?.stage ?? 'connect') : 'answer';
+        return sentMs === undefined ? (channel.connection?.stage ?? 'connect') : 'response';
       };
 
       const phases = (): Phases => ({
         ...(hasNewConnection() && channel.connection?.laps),
         ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
-        ...(headMs !== undefined && { bodyMs: clock.served() - headMs }),
+        ...(headMs !== undefined && { bodyMs: clock.activeMs() - headMs }),
         ...total(),
       });
 
-      /** Ends the exchange. `broken` means that the reply is incomplete. A failed check closes the connection. */
-      const end = (broken?: ProbeFailure): void => {
+      /** Ends the exchange. `bodyError` means that the reply is incomplete. A failed check closes the connection. */
+      const end = (bodyError?: ProbeFailure): void => {
         if (hasEnded) return;
         hasEnded = true;
         endDeadline();
         channel.onData = undefined;
         const durations = phases();
-        const reply = buffer.reply(broken);
-        const outcome: Outcome | undefined = reply
+        const reply = buffer.reply(bodyError);
+        const outcome: ProbeOutcome | undefined = reply
           ? parseReplyCached(target, spec, reply, mask)
-          : broken && { failure: broken };
+          : bodyError && { failure: bodyError };
         channel.tripMs = durations.firstByteMs;
-        // `DOOR` marks the check of an entry point, such as a public URL. That check must connect as a new client
+        // `ENTRY_POINT_SERVICE` marks the check of an entry point, such as a public URL. That check must connect as a new client
         // would, so its connection is never kept.
-        if ((broken ?? outcome?.failure) === undefined && target.service !== DOOR) pool.release(channel);
+        if ((bodyError ?? outcome?.failure) === undefined && target.service !== ENTRY_POINT_SERVICE)
+          pool.release(channel);
         else void pool.drop(channel);
         if (outcome)
           resolve(
@@ -296,12 +310,12 @@ export const createHttpProbe = (
 
       const handler: Dispatcher.DispatchHandler = {
         onRequestStart: () => {
-          sentMs = clock.served();
+          sentMs = clock.activeMs();
           watchSize();
         },
         onResponseStart: (_controller, status, headers, statusText = '') => {
           if (status < 200) return;
-          headMs = clock.served();
+          headMs = clock.activeMs();
           buffer.setHead(status, statusText, headers);
         },
         onResponseData: (_controller, chunk) => {
@@ -339,7 +353,7 @@ export const createHttpProbe = (
 
       const { timeoutMs = options.timeoutMs } = spec;
       const endDeadline = startDeadline(timeoutMs + extraMs, signal, (cause) =>
-        end(overdueFailure(cause, stage(), timeoutMs, channel.connection?.reaching?.refusal())),
+        end(overdueFailure(cause, stage(), timeoutMs, channel.connection?.pendingConnect?.refusal())),
       );
       send();
     });
@@ -348,8 +362,8 @@ export const createHttpProbe = (
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
     const periodMs = renewalPeriodOf(target);
     const oldChannel = pool.take(target);
-    const { socket, begunMs = 0 } = oldChannel?.connection ?? {};
-    const isRenewalDue = socket?.destroyed === false && clock.monotonic() - begunMs >= periodMs;
+    const { socket, startedMs = 0 } = oldChannel?.connection ?? {};
+    const isRenewalDue = socket?.destroyed === false && clock.monotonic() - startedMs >= periodMs;
     if (oldChannel === undefined || !isRenewalDue)
       return exchange(target, spec, signal, oldChannel ?? pool.openChannel(target));
     // The old connection stays open meanwhile, because closing it would free a slot and hide a connection limit. The
@@ -362,7 +376,7 @@ export const createHttpProbe = (
       2 * (oldChannel.tripMs ?? 0),
     );
     const isBlocked =
-      !newResult.ok && newResult.answer === undefined && BLOCKED_FAILURES.has(newResult.failure.kind);
+      !newResult.ok && newResult.response === undefined && BLOCKED_FAILURES.has(newResult.failure.kind);
     if (!isBlocked || signal.aborted) {
       void pool.drop(oldChannel);
       return newResult;
@@ -384,7 +398,7 @@ export const createHttpProbe = (
     const server = serverOf(target);
     if (!pool.closeIdle(server)) return result;
     const exclusiveResult = await exchange(target, spec, signal, pool.openChannel(target));
-    if (!exclusiveResult.ok && exclusiveResult.answer === undefined) return result;
+    if (!exclusiveResult.ok && exclusiveResult.response === undefined) return result;
     pool.markSerial(server);
     return exclusiveResult;
   };

@@ -1,6 +1,6 @@
 /** Writes a search for the root entry of a directory server, and reads its result (RFC 4511). */
 import { HAS_ROOT_ENTRY } from '../../model/checks/kinds.ts';
-import { type Handshake, type Refusal, readError } from './handshake.ts';
+import { type Handshake, readUnlessError, type ServerRefusal } from './handshake.ts';
 
 const FILTER = Buffer.from('objectClass');
 
@@ -52,10 +52,10 @@ const BUSY: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Returns the error in the search result; undefined if the search succeeded. */
-const ldapError = (received: Buffer): Refusal | undefined => {
+const ldapError = (received: Buffer): ServerRefusal | undefined => {
   const result = resultIn(received);
   const code = result && firstElement(result);
-  if (code === undefined) return { text: 'not an LDAP answer', isForAll: false };
+  if (code === undefined) return { text: 'not an LDAP answer', affectsAllClients: false };
   const resultCode = code.body[0] ?? 0;
   if (resultCode === 0) return undefined;
   // An LDAPResult has the resultCode, the matchedDN and the diagnosticMessage, in that order.
@@ -63,12 +63,12 @@ const ldapError = (received: Buffer): Refusal | undefined => {
   const busyText = BUSY.get(resultCode);
   return {
     text: serverMessage || (busyText ?? `LDAP result ${resultCode}`),
-    isForAll: busyText !== undefined,
+    affectsAllClients: busyText !== undefined,
   };
 };
 
 export const handshake = (): Handshake => ({
   request: ldapRequest,
-  isWhole: (received) => resultIn(received) !== undefined,
-  read: readError(ldapError, HAS_ROOT_ENTRY),
+  isComplete: (received) => resultIn(received) !== undefined,
+  read: readUnlessError(ldapError, HAS_ROOT_ENTRY),
 });

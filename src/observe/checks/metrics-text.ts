@@ -69,10 +69,10 @@ export function* samplesOf(text: string, selector: string): Generator<Sample> {
  * Returns the samples to display. For a CSV table these are all rows, because the states of a backend's servers explain
  * why the backend is down.
  */
-export const shownSamples = (text: string, selector: string): readonly Sample[] => [
+export const displayedSamples = (text: string, selector: string): readonly Sample[] => [
   ...samplesOf(text, csvHeaderOf(text) === undefined ? selector : selector.replace(/\{.*/u, '')),
 ];
 
 /** Returns the value of the first sample that matches `selector`; undefined if there is none. */
-export const sampleOf = (text: string, selector: string): string | undefined =>
+export const firstSampleValue = (text: string, selector: string): string | undefined =>
   samplesOf(text, selector).next().value?.value;

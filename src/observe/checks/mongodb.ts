@@ -118,7 +118,7 @@ const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
 
 export const handshake = (spec: Check<'mongodb'>): Handshake => ({
   request: helloRequest,
-  isWhole: (received) => received.length >= 4 && received.length >= received.readInt32LE(0),
+  isComplete: (received) => received.length >= 4 && received.length >= received.readInt32LE(0),
   read: (received) => {
     const hello = readHello(received);
     const values = spec.fields.flatMap(({ name }) =>

@@ -3,7 +3,7 @@
  * server blocks a host after 100 connections in a row without a login (max_connect_errors).
  */
 import { type Check, LOGGED_IN } from '../../model/checks/kinds.ts';
-import { type Handshake, type Refusal, readText, refusal } from './handshake.ts';
+import { type Handshake, readText, refusalOutcome, type ServerRefusal } from './handshake.ts';
 
 /** Builds a packet: a three-byte length, the sequence number, and the payload. */
 const buildPacket = (sequence: number, body: Buffer): Buffer => {
@@ -107,17 +107,17 @@ const isResponseComplete = (received: Buffer): boolean => {
 const SERVER_WIDE_ERRORS = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
 
 /** Returns the server's error, such as "Too many connections"; undefined if the login and the queries succeeded. */
-const mysqlError = (received: Buffer): Refusal | undefined => {
+const mysqlError = (received: Buffer): ServerRefusal | undefined => {
   const { loginPackets, queryPackets } = splitAtLogin(received);
   const error = [...loginPackets, ...(queryPackets ?? [])].find(isError);
   if (error === undefined)
     return queryPackets === undefined
-      ? { text: 'not a MariaDB or MySQL answer', isForAll: false }
+      ? { text: 'not a MariaDB or MySQL answer', affectsAllClients: false }
       : undefined;
-  if (error.body.length < 3) return { text: 'an error without a message', isForAll: false };
+  if (error.body.length < 3) return { text: 'an error without a message', affectsAllClients: false };
   // After the handshake, the message starts with "#" and a five-character SQLSTATE.
   const text = error.body.toString('utf8', 3).replace(/^#.{5}/u, '');
-  return { text, isForAll: SERVER_WIDE_ERRORS.has(error.body.readUInt16LE(1)) };
+  return { text, affectsAllClients: SERVER_WIDE_ERRORS.has(error.body.readUInt16LE(1)) };
 };
 
 /** Reads the name and the value of a row. Each has a one-byte length prefix, which holds for up to 250 bytes. */
@@ -163,10 +163,10 @@ export const handshake = (spec: Check<'mysql'>): Handshake => {
   return {
     request: mysqlLogin(spec.kind),
     replies: (received) => mysqlReplies(received, names),
-    isWhole: isResponseComplete,
+    isComplete: isResponseComplete,
     read: (received) => {
       const error = mysqlError(received);
-      if (error !== undefined) return refusal(error);
+      if (error !== undefined) return refusalOutcome(error);
       const values = mysqlValues(received);
       const fieldValues = spec.fields.flatMap(({ name }) => {
         const value = values.get(name.toLowerCase());

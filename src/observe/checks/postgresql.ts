@@ -1,6 +1,6 @@
 /** Sends a StartupMessage to PostgreSQL, and reads the answer. No password is ever sent. */
-import { ASKS_FOR_PASSWORD } from '../../model/checks/kinds.ts';
-import { type Handshake, type Refusal, readError } from './handshake.ts';
+import { REQUESTS_PASSWORD } from '../../model/checks/kinds.ts';
+import { type Handshake, readUnlessError, type ServerRefusal } from './handshake.ts';
 
 /** Version 3.0 of the protocol. */
 const VERSION = Buffer.from([0, 3, 0, 0]);
@@ -43,24 +43,24 @@ const isLoginResponseComplete = (received: Buffer): boolean =>
 const SERVER_WIDE_SQLSTATE = /^5[37]/u;
 
 /** Returns the server's error, such as "the database system is starting up"; undefined if a login is possible. */
-const loginError = (received: Buffer): Refusal | undefined => {
+const loginError = (received: Buffer): ServerRefusal | undefined => {
   const error = messagesIn(received).find(({ type }) => type === 'E');
   if (error === undefined)
     return isLoginResponseComplete(received)
       ? undefined
-      : { text: 'not a PostgreSQL answer', isForAll: false };
+      : { text: 'not a PostgreSQL answer', affectsAllClients: false };
   // The fields of an ErrorResponse end with a zero byte, and begin with a letter: M is the message, C the SQLSTATE code.
   const fields = error.body.toString('utf8').split('\0');
   const field = (letter: string): string | undefined =>
     fields.find((entry) => entry.startsWith(letter))?.slice(1);
   return {
     text: field('M') ?? 'an error without a message',
-    isForAll: SERVER_WIDE_SQLSTATE.test(field('C') ?? ''),
+    affectsAllClients: SERVER_WIDE_SQLSTATE.test(field('C') ?? ''),
   };
 };
 
 export const handshake = (): Handshake => ({
   request: loginRequest,
-  isWhole: isLoginResponseComplete,
-  read: readError(loginError, ASKS_FOR_PASSWORD),
+  isComplete: isLoginResponseComplete,
+  read: readUnlessError(loginError, REQUESTS_PASSWORD),
 });

@@ -1,16 +1,17 @@
 /** Probes a target with the method that its check requires. */
 
 import PQueue from 'p-queue';
-import { readAnswer } from '../../facts/answer.ts';
-import { unreadResult } from '../../facts/readable.ts';
+import { interpretResponse } from '../../facts/health-response.ts';
+import { unreadResult } from '../../facts/unreadable-observations.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import type { Link } from '../ssh/types.ts';
+import type { SshConnection } from '../ssh/types.ts';
 import { probeCommand } from './command.ts';
+import type { SshForwarder } from './connect.ts';
 import { type Credentials, createDialler, type ProbeTls } from './dial.ts';
 import { probeDns } from './dns.ts';
 import { failureOf } from './failure.ts';
@@ -22,8 +23,7 @@ import { handshake as mongodb } from './mongodb.ts';
 import { handshake as mqtt } from './mqtt.ts';
 import { handshake as mysql } from './mysql.ts';
 import { handshake as postgresql } from './postgresql.ts';
-import type { Route } from './reach.ts';
-import type { IsCalm } from './renewal.ts';
+import type { IsNodeStable } from './renewal.ts';
 import { createRoutes, type KnownRoutes } from './routes.ts';
 import { probeTcp } from './tcp.ts';
 import { startStopwatch } from './timing.ts';
@@ -37,8 +37,10 @@ export type ProberOptions = {
   /** Returns a number in [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
-  readonly link?: (node: NodeName) => (Route & Pick<Link, 'run' | 'runLine' | 'spareChannels'>) | undefined;
-  readonly isCalm?: IsCalm;
+  readonly connection?: (
+    node: NodeName,
+  ) => (SshForwarder & Pick<SshConnection, 'run' | 'runLine' | 'spareChannels'>) | undefined;
+  readonly isStable?: IsNodeStable;
   /** Pass this to keep the detected routes beyond the life of this prober. */
   readonly knownRoutes?: KnownRoutes;
 };
@@ -63,7 +65,7 @@ export const handshakeOf = (check: HandshakeCheck): Handshake =>
   // The compiler cannot relate `check.kind` to the parameter type of its handler.
   PROTOCOLS[check.kind](check as never);
 
-const NO_SSH: Route = {
+const NO_SSH: SshForwarder = {
   state: () => ({ state: 'none' }),
   isIndirect: async () => false,
   forward: async () => ({
@@ -79,8 +81,8 @@ const NO_SSH: Route = {
 /** Creates the prober. It opens no connection before the first probe. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock, random } = options;
-  const routeTo = ({ via, node }: CheckTarget): Route | undefined =>
-    via === 'ssh' ? (options.link?.(node) ?? NO_SSH) : undefined;
+  const routeTo = ({ via, node }: CheckTarget): SshForwarder | undefined =>
+    via === 'ssh' ? (options.connection?.(node) ?? NO_SSH) : undefined;
   /** Loaded at the first use: undici is large, and many clusters have no such check. */
   let http: Promise<HttpProbe> | undefined;
   const dialler = createDialler({ ...options, routeTo });
@@ -100,7 +102,7 @@ export const createProber = (options: ProberOptions): Prober => {
         return probeDns(target, spec, { timeoutMs, clock, random, dialler }, signal);
       case 'command': {
         const queue = commandQueues.get(target.node) ?? new PQueue();
-        const connection = options.link?.(target.node);
+        const connection = options.connection?.(target.node);
         queue.concurrency = connection?.spareChannels() ?? 1;
         commandQueues.set(target.node, queue);
         return queue.add(() => probeCommand(spec, connection, clock, signal));
@@ -117,7 +119,7 @@ export const createProber = (options: ProberOptions): Prober => {
     try {
       const result = await dispatch(target, signal);
       // Parse the response once here, so that later stages never get one that makes them throw.
-      const parsed = tryRead(() => result.answer && readAnswer(target.spec, result));
+      const parsed = tryRead(() => result.response && interpretResponse(target.spec, result));
       return parsed.ok ? result : unreadResult(result, parsed.why);
     } catch (error) {
       // The host or path is invalid. That is an error in the target, and must not end the console.
@@ -126,7 +128,7 @@ export const createProber = (options: ProberOptions): Prober => {
   };
   const probeByRoute = createRoutes(
     options.knownRoutes ?? new WeakMap(),
-    (node) => options.link?.(node),
+    (node) => options.connection?.(node),
     clock,
   );
 

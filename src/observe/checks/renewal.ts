@@ -20,10 +20,10 @@ const STABLE_SPACING = { fromChecks: 150, ms: 300, maxMs: 100_000 };
 const GOLDEN_RATIO = 0.618_034;
 
 /** Whether new connections to the node may be made less often. */
-export type IsCalm = (node: NodeName) => boolean;
+export type IsNodeStable = (node: NodeName) => boolean;
 
 /** Returns a function that gives a check's renewal period, ms. With many checks, the periods grow and are staggered. */
-export const createPeriods = (isStable?: IsCalm): ((target: CheckTarget) => number) => {
+export const createRenewalPeriods = (isStable?: IsNodeStable): ((target: CheckTarget) => number) => {
   /** For each check, a factor between 0.5 and 1.5, so that the checks do not all reconnect at once. */
   const staggerFactors = new Map<CheckId, number>();
   return ({ id, node, spec: { fall = 2, intervalMs }, via = 'direct' }) => {

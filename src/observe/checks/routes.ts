@@ -5,19 +5,19 @@
 import { isIP } from 'node:net';
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Socket } from '../../model/diagnostics.ts';
+import type { ListeningSocket } from '../../model/diagnostics.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import { listSockets } from '../systemd/sockets.ts';
-import type { Route } from './reach.ts';
+import { listSockets } from '../sockets/sockets.ts';
+import type { SshForwarder } from './connect.ts';
 
 /**
  * The detected route to each node, keyed by its ssh connection. `direct`: a port has accepted a connection from this
  * host. `ssh`: the ports are closed to this host. An entry is valid as long as the node keeps its address.
  */
-export type KnownRoutes = WeakMap<Route, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
+export type KnownRoutes = WeakMap<SshForwarder, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
 
-type ConnectionLookup = (node: NodeName) => (Route & Parameters<typeof listSockets>[0]) | undefined;
+type ConnectionLookup = (node: NodeName) => (SshForwarder & Parameters<typeof listSockets>[0]) | undefined;
 type Probe = (target: CheckTarget) => Promise<ProbeResult>;
 
 const LOOPBACK = '127.0.0.1';
@@ -30,7 +30,7 @@ const SOCKETS_MS = 3000;
  */
 const socketsOnPrimaryAddresses = async (
   route: NonNullable<ReturnType<ConnectionLookup>>,
-): Promise<readonly Socket[]> => {
+): Promise<readonly ListeningSocket[]> => {
   const options = { timeoutMs: SOCKETS_MS, isShared: true };
   const result = await route.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
   const rows = [...(result.ok ? result.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
@@ -67,7 +67,7 @@ const asLocalOnlyFailure = (direct: ProbeResult, { node }: CheckTarget): ProbeRe
 /** The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. */
 type Attempt = {
   readonly target: CheckTarget;
-  readonly route: Route;
+  readonly route: SshForwarder;
   readonly isAccepted: boolean;
   failsOnNode?: boolean;
 };
@@ -77,7 +77,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
   /** The address on the node at which each port last accepted a connection. */
   const acceptingAddresses = new Map<string, string>();
   const attempts = new Map<CheckId, Attempt>();
-  const socketCache = new Map<NodeName, { atMs: number; sockets: Promise<readonly Socket[]> }>();
+  const socketCache = new Map<NodeName, { atMs: number; sockets: Promise<readonly ListeningSocket[]> }>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
@@ -94,7 +94,10 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
    * port, the same service does on a node with the same kind of ssh route. This is false behind a firewall that lets
    * only ssh through.
    */
-  const isOnlyBlockedPort = async ({ node, port, service }: CheckTarget, route: Route): Promise<boolean> => {
+  const isOnlyBlockedPort = async (
+    { node, port, service }: CheckTarget,
+    route: SshForwarder,
+  ): Promise<boolean> => {
     const lastAttempts = [...attempts.values()];
     const otherPorts = lastAttempts.filter(({ target }) => target.node === node && target.port !== port);
     if (otherPorts.length > 0) return otherPorts.some((attempt) => attempt.isAccepted);
@@ -108,7 +111,8 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
 
   /** Finds the address that the port listens on. The node's name is no substitute: Debian resolves it to 127.0.1.1. */
   const listeningAddress = async ({ node, port }: CheckTarget): Promise<string | undefined> => {
-    const [route, atMs] = [connectionTo(node), clock.monotonic()];
+    const route = connectionTo(node);
+    const atMs = clock.monotonic();
     if (route && atMs - (socketCache.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
       socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(route) });
     return (await socketCache.get(node)?.sockets)?.find((socket) => socket.port === port)?.address;
@@ -156,7 +160,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
   };
 
   /** Read this again after each `await`, because another check of the node may have detected the route meanwhile. */
-  const detectedRoute = ({ host }: CheckTarget, route: Route): 'direct' | 'ssh' | undefined => {
+  const detectedRoute = ({ host }: CheckTarget, route: SshForwarder): 'direct' | 'ssh' | undefined => {
     const entry = knownRoutes.get(route);
     return entry?.address === host ? entry.via : undefined;
   };
@@ -192,7 +196,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
   /** Runs a check that has no configured route. It is tried directly first, unless its node is known to need ssh. */
   const probeByDetectedRoute = async (
     target: CheckTarget,
-    route: Route,
+    route: SshForwarder,
     probe: Probe,
     signal: AbortSignal,
   ): Promise<ProbeResult> => {

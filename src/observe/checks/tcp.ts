@@ -7,9 +7,9 @@ import type { ProbeResult } from '../../model/observation.ts';
 import type { Dialler } from './dial.ts';
 import {
   failureOf,
-  type Outcome,
   overdueFailure,
   type ProbeFailure,
+  type ProbeOutcome,
   probeFailure,
   readOrFail,
 } from './failure.ts';
@@ -25,7 +25,7 @@ export type ProbeOptions = {
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly dialler: Dialler;
-  readonly handshake?: Handshake<Outcome>;
+  readonly handshake?: Handshake<ProbeOutcome>;
 };
 
 /** Sends the request unless the service speaks first. The FIN follows the answer, because web servers abort at a FIN. */
@@ -40,7 +40,7 @@ const sendUnlessGreeted = (socket: Socket, request: Buffer, greetingMs: number, 
 /** Collects the answer, and sends the follow-up messages. */
 const runHandshake = (
   socket: Socket,
-  { replies, isWhole }: Handshake<Outcome>,
+  { replies, isComplete }: Handshake<ProbeOutcome>,
   onFirstByte: () => void,
   onEnd: (received: Buffer, failure?: ProbeFailure) => void,
 ): void => {
@@ -54,7 +54,7 @@ const runHandshake = (
       return { failure: probeFailure('too-large', `answer larger than ${RESPONSE_MAX_BYTES / 1024} KiB`) };
     if (chunkCount > CHUNKS_MAX)
       return { failure: probeFailure('too-large', `answer in more than ${CHUNKS_MAX} pieces`) };
-    return isWhole?.(received) ? {} : { dueReplies: replies?.(received).slice(sentReplies) ?? [] };
+    return isComplete?.(received) ? {} : { dueReplies: replies?.(received).slice(sentReplies) ?? [] };
   };
   socket
     .on('data', (chunk: Buffer) => {
@@ -68,7 +68,7 @@ const runHandshake = (
     })
     // Socket errors are ignored: a service that refuses clients often resets the connection right after its message.
     .on('close', () =>
-      end(received.length === 0 || isWhole !== undefined ? failureOf({ code: 'ECONNRESET' }) : undefined),
+      end(received.length === 0 || isComplete !== undefined ? failureOf({ code: 'ECONNRESET' }) : undefined),
     );
 };
 
@@ -82,13 +82,13 @@ export const probeTcp = (
     const { atMs, lap, total } = startStopwatch(clock);
     let firstByte: { readonly firstByteMs: number } | undefined;
 
-    const report = (outcome: Outcome): void => {
+    const report = (outcome: ProbeOutcome): void => {
       endDeadline();
       const phases = { ...connection.laps, ...firstByte, ...total() };
       resolve(dialler.resultOf(target, connection.certificate, { atMs, phases }, outcome));
     };
-    const end = (outcome: Outcome): void => {
-      connection.reaching?.stop();
+    const end = (outcome: ProbeOutcome): void => {
+      connection.pendingConnect?.stop();
       connection.socket?.destroy();
       report(outcome);
     };
@@ -99,7 +99,7 @@ export const probeTcp = (
         // Linger, because a greeting sent to a closed socket causes a reset, which the service logs as an error.
         const cancel = clock.after(LINGER_MS, () => socket.destroy());
         socket.on('close', cancel).resume().end();
-        return report({ answer: { kind: 'tcp' } });
+        return report({ response: { kind: 'tcp' } });
       }
       lap();
       const onFirstByte = (): void => {
@@ -107,16 +107,18 @@ export const probeTcp = (
         connection.stage = 'body';
       };
       runHandshake(socket, handshake, onFirstByte, (received, failure) => {
-        const mayBeSlow = handshake.hasOwnPattern === true || received.length > SHORT_BYTES;
+        const mayBeSlow = handshake.hasCustomPattern === true || received.length > SHORT_BYTES;
         end(failure ? { failure } : readOrFail(() => handshake.read(received), mayBeSlow));
       });
-      const { request, isWhole } = handshake;
+      const { request, isComplete } = handshake;
       if (target.greetingMs !== undefined) sendUnlessGreeted(socket, request, target.greetingMs, clock);
       // Not every protocol has a QUIT command, but every service closes the connection after the client's FIN.
-      else if (isWhole === undefined) socket.end(request);
+      else if (isComplete === undefined) socket.end(request);
       else socket.write(request);
     });
     const endDeadline = startDeadline(timeoutMs, signal, (cause) =>
-      end({ failure: overdueFailure(cause, connection.stage, timeoutMs, connection.reaching?.refusal()) }),
+      end({
+        failure: overdueFailure(cause, connection.stage, timeoutMs, connection.pendingConnect?.refusal()),
+      }),
     );
   });

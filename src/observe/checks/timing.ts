@@ -1,17 +1,20 @@
 /** Times a probe, and ends it when it is overdue. Time in which this process did not run is not the fault of a node. */
+
+import { afterActiveMs } from '../../lib/active-time.ts';
 import type { Clock } from '../../lib/clock.ts';
-import { afterServed } from '../../lib/served.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { type Outcome, probeResult } from './failure.ts';
+import { type ProbeOutcome, probeResult } from './failure.ts';
 
 export type Laps = { dnsMs?: number; connectMs?: number; firstByteMs?: number };
 
 /** Measures the duration of a probe. Time in which this process could not run is reported separately as `lateMs`. */
-export const startStopwatch = ({ now, monotonic, served }: Clock) => {
-  const [atMs, startedMs, startedActiveMs] = [now(), monotonic(), served()];
+export const startStopwatch = ({ now, monotonic, activeMs }: Clock) => {
+  const atMs = now();
+  const startedMs = monotonic();
+  const startedActiveMs = activeMs();
   let lapMs = startedActiveMs;
   const total = () => {
-    const totalMs = served() - startedActiveMs;
+    const totalMs = activeMs() - startedActiveMs;
     const lateMs = Math.round(monotonic() - startedMs - totalMs);
     return lateMs > 0 ? { totalMs, lateMs } : { totalMs };
   };
@@ -21,11 +24,11 @@ export const startStopwatch = ({ now, monotonic, served }: Clock) => {
     /** The ms since the last lap or the start, without time in which this process did not run. */
     lap: (): number => {
       const lapStartMs = lapMs;
-      lapMs = served();
+      lapMs = activeMs();
       return lapMs - lapStartMs;
     },
     /** The result of a poll that ends now. */
-    result: (outcome: Outcome, laps: Laps = {}): ProbeResult =>
+    result: (outcome: ProbeOutcome, laps: Laps = {}): ProbeResult =>
       probeResult({ atMs, phases: { ...laps, ...total() } }, outcome),
   };
 };
@@ -50,7 +53,7 @@ export const startDeadline = (
     end();
     onExpiry('aborted');
   };
-  const cancelTimer = afterServed(timeoutMs, () => {
+  const cancelTimer = afterActiveMs(timeoutMs, () => {
     end();
     onExpiry('timeout');
   });

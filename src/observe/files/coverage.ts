@@ -9,10 +9,10 @@ import type { OutcomeRule } from '../../logs/access/outcome.ts';
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
+import type { BlindSpotReason } from '../collect/blind-spots.ts';
 import type { ServerConfiguration } from '../servers/types.ts';
-import type { Blindness } from '../systemd/blind-spots.ts';
 import { type FoundLogs, isNamedBy } from './finder.ts';
-import { familyOf, type LogFile } from './follow.ts';
+import { type LogFile, unrotatedPath } from './follow.ts';
 import { FOREIGN_LINK, isSafePath } from './listing.ts';
 import type { KnownServer } from './log-formats.ts';
 import type { RangeContent } from './read-ranges.ts';
@@ -68,10 +68,10 @@ export const qualityAfter = (
 export const holdsOnlyErrors = (
   settings: readonly AccessLogSetting[],
   quality: LogQuality | undefined,
-  server: { readonly all: readonly AccessLogSetting[]; readonly qualities: readonly LogQuality[] },
+  server: { readonly settings: readonly AccessLogSetting[]; readonly qualities: readonly LogQuality[] },
 ): boolean => {
   const isDivided = ({ site }: AccessLogSetting): boolean =>
-    server.all.every((other) => other.site !== site || other.isConditional) &&
+    server.settings.every((other) => other.site !== site || other.isConditional) &&
     server.qualities.some(({ hasSuccesses }) => hasSuccesses);
   const omitsSuccesses = (setting: AccessLogSetting) =>
     setting.hasOnlyErrors || (setting.isConditional && !quality?.hasSuccesses && !isDivided(setting));
@@ -82,27 +82,27 @@ export const holdsOnlyErrors = (
 export type RunningServer = {
   readonly unit: UnitName;
   readonly title: string;
-  readonly known: Pick<KnownServer, 'remedy'>;
+  readonly serverInfo: Pick<KnownServer, 'remedy'>;
   readonly configuration: ServerConfiguration | undefined;
   /** The units that may write its access log: itself, and a separate logger. */
   readonly writers: readonly UnitName[];
 };
 
 export type Coverage = {
-  readonly found: FoundLogs;
+  readonly foundLogs: FoundLogs;
   readonly servers: readonly RunningServer[];
-  /** By `familyOf` a path, or by the name of a unit for its journal. */
+  /** By `unrotatedPath` a path, or by the name of a unit for its journal. */
   readonly qualities: ReadonlyMap<string, LogQuality>;
 };
 
 /** A blind spot. With `unit`, it hides some requests of that unit. */
-export type LogBlindSpot = Blindness & { readonly unit?: UnitName | undefined };
+export type LogBlindSpot = BlindSpotReason & { readonly unit?: UnitName | undefined };
 
 const USE_KNOWN_FORMAT = 'log in the combined format, or as JSON with the fields status and uri';
 
 /** Names the first of several logs. Without a count, the header can merge the subjects of several nodes. */
 const subjectOf = (paths: readonly string[]): string => {
-  const [first = '', second] = [...new Set(paths.map(familyOf))].toSorted();
+  const [first = '', second] = [...new Set(paths.map(unrotatedPath))].toSorted();
   return `${first.replace('/var/log/', '')}${second === undefined ? '' : ' and other logs'}`;
 };
 
@@ -122,7 +122,7 @@ const unreadableFiles = ({ files }: FoundLogs): readonly LogBlindSpot[] =>
       : 'let the ssh account read it; see docs/rights.md',
   }));
 
-const whyMissing = (path: string, errors: FoundLogs['errors']): Omit<Blindness, 'subject'> => {
+const whyMissing = (path: string, errors: FoundLogs['errors']): Omit<BlindSpotReason, 'subject'> => {
   if (!isSafePath(path.replaceAll('*', 'x')))
     return { why: 'its name has unusual characters', remedy: 'rename it' };
   const [, error = ''] = [...errors].find(([start]) => path.startsWith(start)) ?? [];
@@ -143,7 +143,7 @@ const isInClosedFolder = (path: string, { files }: FoundLogs): boolean =>
 
 /** The named logs that were not found. A server may create its error log only with the first error. */
 const missingFiles = (foundLogs: FoundLogs): readonly LogBlindSpot[] =>
-  foundLogs.named
+  foundLogs.expectedLogs
     .filter(({ by, access }) => by === 'topology' || access)
     .filter(
       ({ path }) =>
@@ -152,16 +152,21 @@ const missingFiles = (foundLogs: FoundLogs): readonly LogBlindSpot[] =>
     .map(({ path, unit }) => ({ unit, subject: path, ...whyMissing(path, foundLogs.errors) }));
 
 /** What the listing itself has skipped. */
-const skippedFiles = ({ oddNames, ownerless, isCut, errors }: FoundLogs): readonly LogBlindSpot[] => {
+const skippedFiles = ({
+  unsafePaths,
+  unownedAccessLog,
+  isTruncated,
+  errors,
+}: FoundLogs): readonly LogBlindSpot[] => {
   const loopingLink = [...errors].find(([, error]) => /symbolic links/iu.test(error))?.[0];
   const blindSpots: LogBlindSpot[] = [];
   const add = (subject: string | undefined, why: string, remedy: string): void => {
     if (subject) blindSpots.push({ subject, why, remedy });
   };
-  if (oddNames.length > 0) add(subjectOf(oddNames), 'its name has unusual characters', 'rename it');
+  if (unsafePaths.length > 0) add(subjectOf(unsafePaths), 'its name has unusual characters', 'rename it');
   add(loopingLink, 'its links form a loop', 'correct the link');
-  add(ownerless, 'it belongs to no known service', 'name it under logs: in the topology');
-  if (isCut)
+  add(unownedAccessLog, 'it belongs to no known service', 'name it under logs: in the topology');
+  if (isTruncated)
     add(
       'some log files',
       'only the most recently written ones are read',
@@ -170,7 +175,7 @@ const skippedFiles = ({ oddNames, ownerless, isCut, errors }: FoundLogs): readon
   return blindSpots;
 };
 
-const whyNotUnderstood = (quality: LogQuality): Omit<Blindness, 'subject'> | undefined => {
+const whyNotUnderstood = (quality: LogQuality): Omit<BlindSpotReason, 'subject'> | undefined => {
   const { understood, unknown, unknownBy, isUndated } = quality;
   const hasManyUnknown =
     unknown >= MANY_UNKNOWN.share * (understood + unknown) && unknown >= MANY_UNKNOWN.lines;
@@ -204,7 +209,7 @@ const whyNotLogged = (
   nowMs: number,
 ) => {
   const { destination, format, flushMs = 0 } = setting;
-  const { remedy } = server.known;
+  const { remedy } = server.serverInfo;
   if (destination.kind === 'off') return { why: 'they are not logged', remedy };
   if (destination.kind === 'elsewhere')
     return { why: `they are logged to ${destination.description}`, remedy };
@@ -224,23 +229,27 @@ const whyNotLogged = (
 const requestLogsOf = ({ accessLogs, listeners = [] }: ServerConfiguration): readonly AccessLogSetting[] =>
   accessLogs.filter(({ site }) => !listeners.some(({ name, mode }) => name === site && mode === 'tcp'));
 
-const settingProblems = (server: RunningServer, { found, qualities }: Coverage): readonly LogBlindSpot[] => {
+const settingProblems = (
+  server: RunningServer,
+  { foundLogs, qualities }: Coverage,
+): readonly LogBlindSpot[] => {
   const { unit, title, configuration } = server;
   const settings = configuration ? requestLogsOf(configuration) : [];
   const problems = settings.flatMap((setting) => {
     const { destination, site } = setting;
-    const file = found.files.find(
+    const file = foundLogs.files.find(
       ({ path }) => destination.kind === 'file' && isNamedBy(destination.path, path),
     );
-    const hasOnlyErrors = holdsOnlyErrors([setting], qualities.get(file ? familyOf(file.path) : unit), {
-      all: settings,
+    const hasOnlyErrors = holdsOnlyErrors([setting], qualities.get(file ? unrotatedPath(file.path) : unit), {
+      settings,
       qualities: qualitiesOf(unit, qualities),
     });
     const onlyErrors = {
       why: 'the log shows no successful request, so the share of failures is unknown',
       remedy: 'log all requests',
     };
-    const why = whyNotLogged(setting, server, file, found.nowMs) ?? (hasOnlyErrors ? onlyErrors : undefined);
+    const why =
+      whyNotLogged(setting, server, file, foundLogs.nowMs) ?? (hasOnlyErrors ? onlyErrors : undefined);
     return why ? { site, ...why } : [];
   });
   // A second log, such as a copy on another host, hides nothing if the same site also has a good one.
@@ -260,16 +269,16 @@ const settingProblems = (server: RunningServer, { found, qualities }: Coverage):
 /** A server's requests count as observed if some were read, or if its configuration names a log that can be read. */
 const isAccountedFor = (
   { writers, configuration }: RunningServer,
-  { found, qualities }: Coverage,
+  { foundLogs, qualities }: Coverage,
 ): boolean => {
   const hasRequestLines = [...qualities.values()].some(
     ({ unit, understood, unknown }) => writers.includes(unit) && understood + unknown > 0,
   );
-  const hasAccessLog = found.files.some(
+  const hasAccessLog = foundLogs.files.some(
     ({ unit, settings }) => writers.includes(unit) && settings.length > 0,
   );
-  const hasLogInClosedFolder = found.named.some(
-    ({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, found),
+  const hasLogInClosedFolder = foundLogs.expectedLogs.some(
+    ({ unit, path, access }) => access && writers.includes(unit) && isInClosedFolder(path, foundLogs),
   );
   if (hasRequestLines || hasAccessLog || hasLogInClosedFolder) return true;
   if (configuration === undefined) return false;
@@ -283,21 +292,21 @@ const isAccountedFor = (
 };
 
 const serverProblems = (server: RunningServer, coverage: Coverage, logSpots: readonly LogBlindSpot[]) => {
-  const { unit, title, known, configuration } = server;
+  const { unit, title, serverInfo, configuration } = server;
   const files = (configuration?.problems ?? []).map(({ path, ...why }) => ({ subject: path, ...why }));
   const settings = settingProblems(server, coverage);
   const isExplained = [...logSpots, ...settings].some((spot) => spot.unit === unit);
   if (isExplained || isAccountedFor(server, coverage)) return [...files, ...settings];
-  const remedy = `${known.remedy}; if it has a log, name that under logs: in the topology`;
+  const remedy = `${serverInfo.remedy}; if it has a log, name that under logs: in the topology`;
   const why = 'no current access log was found for it';
   return [...files, { unit, subject: `the requests of ${title}`, why, remedy }];
 };
 
 /** All blind spots of a node's logs, each once. */
 export const logBlindSpots = (coverage: Coverage): readonly LogBlindSpot[] => {
-  const { found, servers } = coverage;
-  const logSpots = [...missingFiles(found), ...partlyReadLogs(coverage)];
+  const { foundLogs, servers } = coverage;
+  const logSpots = [...missingFiles(foundLogs), ...partlyReadLogs(coverage)];
   const serverSpots = servers.flatMap((server) => serverProblems(server, coverage, logSpots));
-  const blindSpots = [...serverSpots, ...logSpots, ...unreadableFiles(found), ...skippedFiles(found)];
+  const blindSpots = [...serverSpots, ...logSpots, ...unreadableFiles(foundLogs), ...skippedFiles(foundLogs)];
   return [...new Map(blindSpots.map((spot) => [spot.subject, spot])).values()];
 };

@@ -7,27 +7,29 @@
 import { posix } from 'node:path';
 import { isFrontPage } from '../../model/checks/kinds.ts';
 import type { AccessLogSetting, LogSyntax } from '../../model/server-configuration.ts';
-import { killedAfter } from '../../model/text/shell-quote.ts';
+import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isSystemOrJob, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import type { Command } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { readServers, type Server } from '../servers/read-servers.ts';
-import type { Command } from '../systemd/parts.ts';
-import type { NodeShell } from '../systemd/shell.ts';
-import { familyOf, isCompressed, isNamedLikeAccessLog, type LogFile } from './follow.ts';
+import { isCompressed, isNamedLikeAccessLog, type LogFile, unrotatedPath } from './follow.ts';
 import {
   ANY_DAYS,
   isSafePath,
   type ListedFile,
   type Listing,
-  list,
   listCommand,
   RECENT_DAYS,
+  runListing,
 } from './listing.ts';
 import { configuredFormats, knownServer } from './log-formats.ts';
-import { namesOf, ownerByName } from './owner.ts';
+import { fileNamesOfUnit, ownerByName } from './owner.ts';
 
 /** The units of a node that may have log files, and the paths that the topology names for them. */
-export type LogOwners = Readonly<Record<'units' | 'proxies', readonly UnitName[]> & { given: Hint[] }>;
+export type LogOwners = Readonly<
+  Record<'units' | 'proxies', readonly UnitName[]> & { topologyPaths: Hint[] }
+>;
 /** A clue to a unit's log files: a path, which may have `*`, or the name of an account. */
 type Hint = { readonly unit: UnitName | undefined; readonly value: string };
 
@@ -49,7 +51,7 @@ export const logOwners = (topology: Topology, watchedUnits: readonly UnitName[])
   );
   return {
     units,
-    given: topologyPaths,
+    topologyPaths,
     proxies: units.filter((unit) => serviceOf(unit)?.checks.some(isFrontPage)),
   };
 };
@@ -79,7 +81,7 @@ const STARTS_MAX = 100;
 
 /** A line that names an account may also hold its password, so only lines with nothing but the name are matched. */
 export const hintCommands = (folders: readonly string[]) => [
-  killedAfter(
+  withKillTimeout(
     2,
     'grep',
     '-rsIiw',
@@ -87,7 +89,7 @@ export const hintCommands = (folders: readonly string[]) => [
     '--',
     ...folders,
   ),
-  killedAfter(2, 'grep', '-rsIix', '-e', String.raw`\s*user\W*\w*-*\w*\W*`, '--', ...folders),
+  withKillTimeout(2, 'grep', '-rsIix', '-e', String.raw`\s*user\W*\w*-*\w*\W*`, '--', ...folders),
   ['grep', '-rs', '/', '/etc/logrotate.d'],
 ];
 
@@ -101,29 +103,34 @@ const hintsIn = (line: string, units: readonly UnitName[]): readonly Hint[] => {
 
 /** Reads the settings in /etc. A setting belongs to the unit after which its file or folder is named. */
 const readHints = async (shell: NodeShell, { units, proxies }: LogOwners) => {
-  const names = [...new Set(units.flatMap(namesOf))].filter((name) => /^\w[\w.-]*$/u.test(name));
+  const names = [...new Set(units.flatMap(fileNamesOfUnit))].filter((name) => /^\w[\w.-]*$/u.test(name));
   const folders = ['systemd/system', ...names].map((name) => `/etc/${name}`);
-  const { parts, ran } = await shell.parts({ all: hintCommands(folders) });
+  const { parts, result } = await shell.parts({ all: hintCommands(folders) });
   const hints = parts.all
     .slice(0, HINT_LINES_MAX)
     .flatMap((line) => hintsIn(line.slice(0, HINT_CHARS_MAX), units));
   // A proxy often shares its account with the application, which is the likelier writer of a file.
   const rankOf = ({ unit = '' }: Hint): number => Number(proxies.includes(unit));
-  return ran.ok ? hints.toSorted((a, b) => rankOf(a) - rankOf(b)) : undefined;
+  return result.ok ? hints.toSorted((a, b) => rankOf(a) - rankOf(b)) : undefined;
 };
 
 /** Whether the file is one that `pattern` names, or a rotated generation of it. A `*` stands for part of a name. */
 export const isNamedBy = (pattern: string, path: string): boolean => {
   const [start = '', ...parts] = pattern.split('*');
-  if (parts.length === 0) return familyOf(path) === familyOf(start);
+  if (parts.length === 0) return unrotatedPath(path) === unrotatedPath(start);
   const end = parts.pop() ?? '';
-  const hasEnd = path.endsWith(end) || familyOf(path).endsWith(end);
+  const hasEnd = path.endsWith(end) || unrotatedPath(path).endsWith(end);
   const isAsDeep = path.split('/').length >= pattern.split('/').length;
   return path.startsWith(start) && hasEnd && isAsDeep && parts.every((part) => path.includes(part));
 };
 
-const namedLogs = ({ given }: LogOwners, servers: ReadonlyMap<UnitName, Server>): readonly NamedLog[] => [
-  ...given.flatMap(({ unit, value }): NamedLog | [] => (unit ? { unit, path: value, by: 'topology' } : [])),
+const namedLogs = (
+  { topologyPaths }: LogOwners,
+  servers: ReadonlyMap<UnitName, Server>,
+): readonly NamedLog[] => [
+  ...topologyPaths.flatMap(({ unit, value }): NamedLog | [] =>
+    unit ? { unit, path: value, by: 'topology' } : [],
+  ),
   ...[...servers].flatMap(([unit, { configuration }]): readonly NamedLog[] => {
     if (configuration === undefined) return [];
     const { syntax, accessLogs, errorLogs } = configuration;
@@ -138,8 +145,8 @@ const namedLogs = ({ given }: LogOwners, servers: ReadonlyMap<UnitName, Server>)
 ];
 
 /** The files that were assigned to a unit by their content. The unit's settings for syslog give their formats. */
-const logsFoundByContent = ({ adopted = new Map(), servers }: HintCache): readonly NamedLog[] =>
-  [...adopted].flatMap(([unit, path]): readonly NamedLog[] => {
+const logsFoundByContent = ({ pathsByContent = new Map(), servers }: LogFinderCache): readonly NamedLog[] =>
+  [...pathsByContent].flatMap(([unit, path]): readonly NamedLog[] => {
     const { accessLogs = [], syntax } = servers?.get(unit)?.configuration ?? {};
     const settings = accessLogs.filter(({ destination }) => destination.kind === 'journal');
     const log = { unit, path, by: 'content' } as const;
@@ -157,7 +164,9 @@ const guessOwner = (
   const pathHints = hints.filter(({ value }) => isNamedBy(value, path));
   if (IGNORED_PATH.test(path) || (pathHints.length === 0 && !path.startsWith('/var/log/'))) return undefined;
   const accountHints = hints.filter(({ value }) => value === account && account !== 'root');
-  return ownerByName(familyOf(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit;
+  return (
+    ownerByName(unrotatedPath(path), units) ?? [...pathHints, ...accountHints].find(({ unit }) => unit)?.unit
+  );
 };
 
 /** The commands that list these paths and patterns. A path without `*` is listed even if it is old. */
@@ -177,15 +186,15 @@ const commandsFor = (paths: readonly string[], folders: readonly string[]): read
 };
 
 /** A cache for one node, kept by the caller, so that /etc is searched again only when the node's units change. */
-export type HintCache = {
+export type LogFinderCache = {
   units?: string;
   hints?: readonly Hint[] | undefined;
   /** The running servers. The caller removes them to have them read again. */
   servers?: ReadonlyMap<UnitName, Server> | undefined;
   /** The links in /var/log that lead to the logs of a unit. */
-  links?: readonly string[];
+  connections?: readonly string[];
   /** By unit: the file in which `findByContent` has found its requests. */
-  adopted?: Map<UnitName, string>;
+  pathsByContent?: Map<UnitName, string>;
 };
 
 const isInVarLog = (path: string): boolean => path.startsWith('/var/log/');
@@ -195,26 +204,26 @@ const listVarLog = async (
   shell: NodeShell,
   namedPaths: readonly string[],
   isWanted: (link: string) => boolean,
-  cache: HintCache,
+  cache: LogFinderCache,
 ) => {
   const listWithLinks = () => {
-    const links = cache.links?.length ? [listCommand(cache.links, 2)] : [];
+    const links = cache.connections?.length ? [listCommand(cache.connections, 2)] : [];
     const deepPaths = namedPaths.filter(
       (path) => path.slice('/var/log/'.length).split('/').length > VAR_LOG_DEPTH,
     );
-    return list(shell, [
+    return runListing(shell, [
       ...commandsFor(namedPaths, deepPaths),
       ...links,
       listCommand(['/var/log'], VAR_LOG_DEPTH),
     ]);
   };
   const listing = await listWithLinks();
-  const links = [...new Set(listing?.links)]
+  const links = [...new Set(listing?.symlinks)]
     .filter((link) => isSafePath(link) && isWanted(link))
     .toSorted()
     .slice(0, STARTS_MAX);
-  if (listing === undefined || links.join() === (cache.links ?? []).join()) return listing;
-  cache.links = links;
+  if (listing === undefined || links.join() === (cache.connections ?? []).join()) return listing;
+  cache.connections = links;
   return listWithLinks();
 };
 
@@ -222,17 +231,17 @@ export type FoundLogs = {
   /** The most recently written first. */
   readonly files: readonly LogFile[];
   /** The paths that should be among the files. */
-  readonly named: readonly NamedLog[];
+  readonly expectedLogs: readonly NamedLog[];
   /** By path: why it could not be listed, in the words of `find`. */
   readonly errors: Listing['errors'];
   /** The paths of log files whose names are not safe to send to the node. Not sanitised. */
-  readonly oddNames: readonly string[];
+  readonly unsafePaths: readonly string[];
   /** The files that belong to no unit. Their paths are safe to send to the node. */
   readonly unowned: readonly ListedFile[];
   /** The path of an access log that belongs to no unit, e.g. of a web server that a cluster manager starts. */
-  readonly ownerless: string | undefined;
+  readonly unownedAccessLog: string | undefined;
   /** Older files were left out, or the listing did not end in time. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   /** The node's wall clock, or 0 if it is unknown. */
   readonly nowMs: number;
 };
@@ -251,7 +260,7 @@ const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog
     isAccessLog: !isErrorLog && (settings.length > 0 || isNamedLikeAccessLog(file.path)),
     // Syslog mixes the requests with other lines.
     hasOtherLines: mentions.some(({ by }) => by === 'content'),
-    isGiven: mentions.some(({ by }) => by === 'topology'),
+    isInTopology: mentions.some(({ by }) => by === 'topology'),
   };
 };
 
@@ -274,15 +283,15 @@ const assignToUnits = (
     isSafePath(path) ? 'plain' : 'odd',
   );
   const newestFirst = plain.toSorted((a, b) => b.writtenMs - a.writtenMs);
-  const files = newestFirst.filter(({ isGiven }, index) => isGiven || index < FILES_MAX);
+  const files = newestFirst.filter(({ isInTopology }, index) => isInTopology || index < FILES_MAX);
   const isRecent = ({ writtenMs }: LogFile): boolean =>
     (listings[0]?.nowMs ?? 0) - writtenMs < RECENT_DAYS * 86_400_000;
   return {
     files,
     listed: newestFirst,
-    oddNames: odd.map(({ path }) => path).toSorted(),
+    unsafePaths: odd.map(({ path }) => path).toSorted(),
     unowned,
-    ownerless: unowned
+    unownedAccessLog: unowned
       .flatMap(({ path, bytes }) => (isNamedLikeAccessLog(path) && bytes > 0 ? path : []))
       .toSorted()[0],
     isCut: newestFirst.some((file) => !files.includes(file) && isRecent(file)),
@@ -311,10 +320,10 @@ const commandsOutsideVarLog = (namedPaths: readonly string[], hints: readonly Hi
 };
 
 /** Lists a node's log files. Resolves with undefined if the node does not answer. */
-export const listFiles = async (
+export const listLogFiles = async (
   shell: NodeShell,
   owners: LogOwners,
-  cache: HintCache = {},
+  cache: LogFinderCache = {},
 ): Promise<FoundLogs | undefined> => {
   const { units } = owners;
   if (cache.units !== units.join())
@@ -333,7 +342,7 @@ export const listFiles = async (
 
   // This is a command of its own, because a forced command may allow only /var/log.
   const commands = commandsOutsideVarLog(paths, hints);
-  const listings = commands.length > 0 ? [varLogListing, await list(shell, commands)] : [varLogListing];
+  const listings = commands.length > 0 ? [varLogListing, await runListing(shell, commands)] : [varLogListing];
   if (!listings.every((listing) => listing !== undefined)) return undefined;
   const { listed, isCut, ...assignment } = assignToUnits(
     listings,
@@ -343,13 +352,13 @@ export const listFiles = async (
   return {
     ...assignment,
     // A named file that exists but is too old to be among the files is not missing.
-    named: expectedLogs.filter(
+    expectedLogs: expectedLogs.filter(
       ({ path }) =>
         assignment.files.some((file) => isNamedBy(path, file.path)) ||
         !listed.some((file) => isNamedBy(path, file.path)),
     ),
     errors: new Map(listings.flatMap(({ errors }) => [...errors])),
-    isCut: isCut || listings.some(({ isIncomplete }) => isIncomplete),
+    isTruncated: isCut || listings.some(({ isIncomplete }) => isIncomplete),
     nowMs: varLogListing.nowMs,
   };
 };

@@ -5,7 +5,7 @@
 
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { NodeShell } from '../systemd/shell.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import type { ListedFile } from './listing.ts';
 import type { LogFormat } from './log-formats.ts';
 import { parseRanges, type Range, type RangeContent, readCommand } from './read-ranges.ts';
@@ -21,7 +21,7 @@ export type LogFile = ListedFile & {
   /** The access log may also hold lines that are no requests. */
   readonly hasOtherLines: boolean;
   /** The topology names the file. */
-  readonly isGiven: boolean;
+  readonly isInTopology: boolean;
 };
 
 /**
@@ -48,7 +48,7 @@ export const isNamedLikeAccessLog = (path: string): boolean =>
   /access/iu.test(path.slice(path.lastIndexOf('/')));
 
 /** The path without the date or number of a rotation, which is the same for all generations of a log. */
-export const familyOf = (path: string): string =>
+export const unrotatedPath = (path: string): string =>
   path.replace(/[._-]?\d{4}-?\d\d-?\d\d[\d_]*|(?:\.\d{1,3})?(?:\.(?:[gx]z|bz2|zst))?$/gu, '');
 
 /**
@@ -57,12 +57,12 @@ export const familyOf = (path: string): string =>
  * `copytruncate` is making, if the log also has a file without a suffix.
  */
 const isRotated = (file: LogFile, files: readonly LogFile[], isNew: boolean): boolean => {
-  const family = familyOf(file.path);
+  const family = unrotatedPath(file.path);
   const isLater = ({ path, writtenMs }: LogFile): boolean =>
     writtenMs >= file.writtenMs || (isNew && path === family);
   return (
     file.path !== family &&
-    files.some((other) => other !== file && familyOf(other.path) === family && isLater(other))
+    files.some((other) => other !== file && unrotatedPath(other.path) === family && isLater(other))
   );
 };
 

@@ -1,9 +1,9 @@
 /** Lists the files in the log folders of a node, with `find`. */
 
-import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
-import type { Command } from '../systemd/parts.ts';
-import type { NodeShell } from '../systemd/shell.ts';
-import { isPlainPath } from '../systemd/unit-files.ts';
+import { remoteSequence, withKillTimeout } from '../../model/text/shell-quote.ts';
+import type { Command } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import { isPlainPath } from '../software/unit-files.ts';
 
 /** A regular file, or a folder that the account may not open. */
 export type ListedFile = {
@@ -39,7 +39,7 @@ const GROUP_MAY_READ = 0o040;
  * owner. A readable file is followed by the record `readable`.
  */
 export const listCommand = (starts: readonly string[], depth: number, days = RECENT_DAYS): Command =>
-  killedAfter(
+  withKillTimeout(
     2,
     ...['find', '-H', ...starts, '-maxdepth', `${depth}`, '-name', 'journal', '-prune'],
     ...['-o', '-type', 'l', '-printf', String.raw`link %U %p\0`],
@@ -84,7 +84,7 @@ export type Listing = {
   readonly nowMs: number;
   readonly files: readonly ListedFile[];
   /** The links that belong to root. */
-  readonly links: readonly string[];
+  readonly symlinks: readonly string[];
   /** By path: the error that `find` has printed for it, or `FOREIGN_LINK`. */
   readonly errors: ReadonlyMap<string, string>;
   /** The last command did not end in time, or printed too much. */
@@ -92,7 +92,10 @@ export type Listing = {
 };
 
 /** Runs commands of `listCommand` in one line. Resolves with undefined if the node does not answer. */
-export const list = async (shell: NodeShell, commands: readonly Command[]): Promise<Listing | undefined> => {
+export const runListing = async (
+  shell: NodeShell,
+  commands: readonly Command[],
+): Promise<Listing | undefined> => {
   const result = await shell.run(remoteSequence([NOW_COMMAND, ...commands]), { isShared: true });
   if (!result.ok) return undefined;
   // A login script may print lines before the time.
@@ -112,7 +115,7 @@ export const list = async (shell: NodeShell, commands: readonly Command[]): Prom
     files: records
       .flatMap((record, index) => parseRecord(record, records[index + 1]))
       .filter(({ path }) => !foreignLinks.has(path)),
-    links: links.flatMap(({ path, isOfRoot }) => (isOfRoot ? path : [])),
+    symlinks: links.flatMap(({ path, isOfRoot }) => (isOfRoot ? path : [])),
     errors: new Map([
       ...[...foreignLinks].map((path) => [path, FOREIGN_LINK] as const),
       ...errors.map(([, path = '', error = '']) => [path, error] as const),

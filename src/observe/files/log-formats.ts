@@ -24,7 +24,7 @@ const fileSchema = () => {
     json: keys.optional(),
     pairs: keys.optional(),
     contains: z.string().optional(),
-    lacks: z.string().optional(),
+    excludes: z.string().optional(),
     mayOmitSuccesses: z.boolean().optional(),
     flags: z.record(z.string(), z.string().regex(/^[a-z]$/u)).optional(),
   });

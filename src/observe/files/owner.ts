@@ -4,7 +4,7 @@ import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 
 /** The names that a unit's files may have, the most specific first: `php8.2-fpm`, then `php8.2` and `php`. */
-export const namesOf = (unit: UnitName): readonly string[] => {
+export const fileNamesOfUnit = (unit: UnitName): readonly string[] => {
   const name = systemdName(unit).replace(/\.\w+$/u, '');
   const [template = ''] = name.split('@', 1);
   const [prefix = ''] = template.split('-', 1);
@@ -16,7 +16,7 @@ export const namesOf = (unit: UnitName): readonly string[] => {
  * pgbouncer.service, and `/run/php/www.sock` to php8.2-fpm.service. Undefined if there is none.
  */
 export const ownerByName = (path: string, units: readonly UnitName[]): UnitName | undefined => {
-  const names = units.map((unit) => ({ unit, names: namesOf(unit) }));
+  const names = units.map((unit) => ({ unit, names: fileNamesOfUnit(unit) }));
   for (const part of path.split('/').toReversed()) {
     const stem = part.replace(/\.service\.d$|\.[a-z]+(?:[.-][\d-]+)?$/u, '');
     const [best] = names

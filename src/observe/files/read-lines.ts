@@ -1,16 +1,16 @@
 /** Reads the lines of log files on demand: the last ones, the new ones, and the matches of a search. */
 
 import { fileEntries } from '../../logs/file-lines.ts';
-import type { LogEntry } from '../../logs/model.ts';
+import type { LogEntry } from '../../logs/log-types.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
-import type { JournalAsk } from '../systemd/journal.ts';
-import { marker, splitAtMarkers } from '../systemd/parts.ts';
-import type { NodeShell } from '../systemd/shell.ts';
-import { type HintCache, type LogOwners, listFiles } from './finder.ts';
+import { marker, splitAtMarkers } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import type { JournalRequest } from '../journal/journalctl.ts';
+import { type LogFinderCache, type LogOwners, listLogFiles } from './finder.ts';
 import * as follow from './follow.ts';
 import type { Range } from './read-ranges.ts';
 
-type FileQuery = Omit<JournalAsk, 'follow'> & Pick<Range, 'showsFailures'>;
+type FileQuery = Omit<JournalRequest, 'follow'> & Pick<Range, 'showsFailures'>;
 
 /** A log file records neither boot nor invocation, so a query for a particular one excludes all files. */
 const isWanted = ({ units, boot, invocations }: FileQuery, file: follow.LogFile): boolean =>
@@ -23,7 +23,7 @@ const filterEntries = (entries: readonly LogEntry[], { priority = 7, since }: Fi
 };
 
 /** The read positions in the files of one node. The caller keeps it between calls of `readFiles`. */
-export type FileCursor = HintCache & { offsets?: follow.Offsets };
+export type FileCursor = LogFinderCache & { offsets?: follow.Offsets };
 
 /**
  * Reads the last lines of the units' files or, with a `cursor` from an earlier call, the new ones. It also counts the
@@ -35,7 +35,7 @@ export const readFiles = async (
   query: FileQuery,
   cursor: FileCursor = {},
 ) => {
-  const { files: allFiles, nowMs = 0 } = (await listFiles(shell, owners, cursor)) ?? {};
+  const { files: allFiles, nowMs = 0 } = (await listLogFiles(shell, owners, cursor)) ?? {};
   const { showsFailures = false } = query;
   const files = (allFiles ?? []).filter(
     (file) => file.isReadable && isWanted(query, file) && (showsFailures || !file.isAccessLog),
@@ -50,7 +50,7 @@ export const readFiles = async (
   const entries = results.flatMap(({ range, content }) => fileEntries(range.file, content.text));
   const newContents = results.flatMap(({ range, content }) => (range.age === 'new' ? content : []));
   const droppedCount = newContents.reduce((sum, { textCount, text }) => sum + textCount - text.length, 0);
-  return { entries: filterEntries(entries, query, nowMs), shed: droppedCount, nowMs };
+  return { entries: filterEntries(entries, query, nowMs), droppedCount, nowMs };
 };
 
 /** Only the end of a file is searched, which bounds the cost for the node. */
@@ -59,11 +59,11 @@ const SEARCH_BYTES = 64 * 1024 ** 2;
 const SEARCH_SCRIPT = `p=$1 n=$2; shift 2; for f; do echo ${marker('file')}; tail -c ${SEARCH_BYTES} "$f" | LC_ALL=C grep -aiP -e "$p" | tail -n "$n" | cut -c 1-2000; done`;
 
 /**
- * Searches the files, access logs included. `isCut`: older matches may exist. `hasFailed`: any match may be missing.
+ * Searches the files, access logs included. `isTruncated`: older matches may exist. `hasFailed`: any match may be missing.
  * `unreadable`: the path of a file that the account may not read.
  */
 export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, query: FileQuery) => {
-  const { files: allFiles = [], nowMs = 0 } = (await listFiles(shell, owners)) ?? {};
+  const { files: allFiles = [], nowMs = 0 } = (await listLogFiles(shell, owners)) ?? {};
   const wantedFiles = allFiles.filter((file) => isWanted(query, file));
   const files = wantedFiles.filter(({ isReadable }) => isReadable);
   const unreadable = wantedFiles.find(({ isReadable }) => !isReadable)?.path;
@@ -74,6 +74,6 @@ export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: 
   const entries = files.flatMap((file, index) => fileEntries(file, matches[index]?.lines ?? [], false));
   const hasFailed =
     result && (!result.ok || result.truncated || result.exitCode !== 0 || result.stderr.includes('grep:'));
-  const isCut = files.some(({ bytes }) => bytes > SEARCH_BYTES);
-  return { entries: filterEntries(entries, query, nowMs), isCut, hasFailed, unreadable };
+  const isTruncated = files.some(({ bytes }) => bytes > SEARCH_BYTES);
+  return { entries: filterEntries(entries, query, nowMs), isTruncated, hasFailed, unreadable };
 };

@@ -6,8 +6,8 @@
 import type { RequestCount } from '../../logs/access/outcome.ts';
 import { classify, type OutcomeRule } from '../../logs/access/outcome.ts';
 import { INTERVAL_MS } from '../../logs/request-history.ts';
-import { killedAfter } from '../../model/text/shell-quote.ts';
-import { type Command, type Lines, marker, splitAtMarkers } from '../systemd/parts.ts';
+import { withKillTimeout } from '../../model/text/shell-quote.ts';
+import { type Command, type Lines, marker, splitAtMarkers } from '../collect/parts.ts';
 import { asOneLine, awkPrograms } from './awk-programs.ts';
 import { defaultFormats, type LogFormat } from './log-formats.ts';
 
@@ -114,7 +114,7 @@ export const readCommand = (ranges: readonly Range[]): Command => {
     const layouts = formatsOf(range).map(({ layout }) => table.indexOf(layout));
     return [source, `${from}`, `${until}`, `${bytes}`, flagsOf(range), layouts.join(':')];
   };
-  const script = killedAfter(KILL_AFTER_S, 'sh', '-c', READ_SCRIPT, 'sh');
+  const script = withKillTimeout(KILL_AFTER_S, 'sh', '-c', READ_SCRIPT, 'sh');
   return [...script, table.join('+') || '-', ...ranges.flatMap(argumentsOf)];
 };
 

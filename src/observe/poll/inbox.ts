@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { unitIn } from '../../model/unit.ts';
+import { unitIn } from '../../model/unit-state.ts';
 
 /** Delay for poll results, which come in rounds: one frame for each round. */
 const BATCH_MS = 100;
@@ -82,7 +82,7 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
         delayMs(PUSH_MS, Math.max(PUSH_PACE_MS, observation.kind === 'unit' ? 0 : cooldownMs('change'))),
       ),
     /** Returns the newest undelivered facts of a unit, if there are any. */
-    waiting: (node: NodeName, unit: UnitName): UnitFacts | undefined => {
+    pendingFacts: (node: NodeName, unit: UnitName): UnitFacts | undefined => {
       for (const observation of pending.toReversed()) {
         const facts = factsIn(observation, node, unit);
         if (facts !== undefined) return facts;
@@ -90,7 +90,7 @@ export const createInbox = ({ clock, isLarge, deliver }: InboxOptions) => {
       return undefined;
     },
     /** Whether routine results should wait longer, because the last delivery was slow. */
-    isResting: (): boolean => clock.monotonic() < deliveredMs + cooldownMs('routine'),
+    isCoolingDown: (): boolean => clock.monotonic() < deliveredMs + cooldownMs('routine'),
     /** Delivers what is waiting now. Returns false if there is nothing, or before the start. */
     flush: (): boolean => {
       if (state !== 'running' || pending.length === 0) return false;

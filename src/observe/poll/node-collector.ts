@@ -1,29 +1,29 @@
 /** Takes the snapshots of one node's units, and binds the collectors to that node. The console and the commands share this. */
 
-import { ANSWER_NAMES } from '../../model/answers.ts';
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import { RESULT_NAMES } from '../../model/collector-results.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { LogObservation, NodeUnits } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { isUserUnit, unitsThere } from '../../model/topology/service-units.ts';
+import { expandUnitPatterns, isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology } from '../../model/topology.ts';
-import { lowPriority } from '../ssh/low-priority.ts';
-import type { Link } from '../ssh/types.ts';
-import { waitAtMost } from '../ssh/wait.ts';
-import type { Blindness } from '../systemd/blind-spots.ts';
+import type { BlindSpotReason } from '../collect/blind-spots.ts';
 import type {
   Collected,
   Collector,
   CollectorContext,
   CollectorRun,
   CollectRequest,
-} from '../systemd/collector.ts';
+} from '../collect/collector.ts';
+import { type ShellOptions, shellOn } from '../collect/shell.ts';
+import { lowPriority } from '../ssh/low-priority.ts';
+import type { SshConnection } from '../ssh/types.ts';
+import { waitAtMost } from '../ssh/wait.ts';
 import { instancesIn } from '../systemd/instances.ts';
-import { type ShellOptions, shellOn } from '../systemd/shell.ts';
 import { hasNoSignalSince, type SignalFeed } from '../systemd/signal-feed.ts';
-import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
+import { type SnapshotResult, takeSnapshot } from '../systemd/snapshot.ts';
 import { triggerNames } from '../systemd/triggers.ts';
 import { createUnitDetails, unhealthyUnits } from '../systemd/unit-details.ts';
 import { createUsageMeter } from '../systemd/usage.ts';
@@ -37,7 +37,7 @@ const DETAILS_TIMEOUT_MS = 5000;
 
 /** The state of each node's collectors that survives a change of the configuration, e.g. by discovery. */
 export type CollectorMemories = WeakMap<
-  Link,
+  SshConnection,
   Pick<CollectorRun, 'fileTallies'> & {
     readonly states: Map<string, unknown>;
     readonly blindSpots: Map<string, readonly BlindSpot[]>;
@@ -46,7 +46,7 @@ export type CollectorMemories = WeakMap<
 
 type NodeCollectorOptions = {
   /** The names of the opt-in collectors that are wanted. All other collectors are always included. */
-  readonly also: readonly string[];
+  readonly optInCollectors: readonly string[];
   readonly memories?: CollectorMemories;
   /** Returns the newest evaluation, if there is one. */
   readonly cluster?: () => Cluster | undefined;
@@ -58,7 +58,7 @@ const BLIND_SPOT_CHARS = 160;
 
 /** Sanitises what a collector could not read, and completes it with the `defaults` from the collector's definition. */
 const toBlindSpots = (
-  reports: readonly Blindness[],
+  reports: readonly BlindSpotReason[],
   defaults: Pick<BlindSpot, 'subject' | 'hides'>,
 ): readonly BlindSpot[] =>
   reports.map(({ why, remedy, subject = defaults.subject }) => ({
@@ -70,22 +70,26 @@ const toBlindSpots = (
 
 /** Wraps the result of a collector that is named after a fact in an observation. Other results stay as they are. */
 const toCollected = (name: string, node: NodeName, result: unknown): Collected | undefined => {
-  const isFact = ANSWER_NAMES.some((fact) => fact === name);
+  const isFact = RESULT_NAMES.some((fact) => fact === name);
   // `defineCollector` has checked that the result has the type that belongs to the name.
-  return (result && isFact ? { kind: name, node, answer: result } : result) as Collected | undefined;
+  return (result && isFact ? { kind: name, node, response: result } : result) as Collected | undefined;
 };
 
 /** Creates the state of all collectors for one node. Nothing is sent until a method is called. */
 export const createNodeCollector = (
-  context: CollectorContext & { readonly link: Link },
-  { also, memories, cluster = () => undefined }: NodeCollectorOptions,
+  context: CollectorContext & { readonly connection: SshConnection },
+  { optInCollectors, memories, cluster = () => undefined }: NodeCollectorOptions,
 ) => {
-  const { node, link, topology, clock } = context;
+  const { node, connection, topology, clock } = context;
   const units = watchedUnits(topology, node);
   const details = createUnitDetails(clock);
   const withUsage = createUsageMeter();
-  const memory = memories?.get(link) ?? { states: new Map(), fileTallies: new Map(), blindSpots: new Map() };
-  memories?.set(link, memory);
+  const memory = memories?.get(connection) ?? {
+    states: new Map(),
+    fileTallies: new Map(),
+    blindSpots: new Map(),
+  };
+  memories?.set(connection, memory);
   const { states, fileTallies, blindSpots } = memory;
   const sharedContext = { ...context, fileTallies };
   // User units are on another bus, whose signals are not received.
@@ -106,10 +110,11 @@ export const createNodeCollector = (
 
   const takeNewSnapshot = async (options: ShellOptions): Promise<SnapshotResult> => {
     const previousUnits = lastSnapshot?.units ?? [];
-    const [startWallMs, startMonotonicMs] = [clock.now(), clock.monotonic()];
+    const startWallMs = clock.now();
+    const startMonotonicMs = clock.monotonic();
     takenMs = Number.NEGATIVE_INFINITY;
     changedFilesAtSnapshot = changedFiles();
-    const result = await takeSnapshot(link, units, {
+    const result = await takeSnapshot(connection, units, {
       ...options,
       clock,
       triggers: triggerNames(previousUnits.filter(({ unit }) => !isUserUnit(unit))),
@@ -120,7 +125,7 @@ export const createNodeCollector = (
     lastSnapshot = snapshot;
     takenMs = startMonotonicMs + snapshot.atMs - startWallMs;
     await details.read(
-      shellOn(link, { signal: options.signal, timeoutMs: DETAILS_TIMEOUT_MS }),
+      shellOn(connection, { signal: options.signal, timeoutMs: DETAILS_TIMEOUT_MS }),
       snapshot,
       [],
     );
@@ -129,35 +134,35 @@ export const createNodeCollector = (
 
   /** Gives a collector its state and its connection for this node. */
   const bindCollector = ({ read, newState, ...collector }: Collector) => {
-    const { name, sees, priority, limits } = collector;
+    const { name, blindSpot, priority, limits } = collector;
     const state = states.get(name) ?? newState?.();
     if (collector.keepsState) states.set(name, state);
-    const prioritisedConnection = priority === undefined ? link : lowPriority(link, priority);
+    const prioritisedConnection = priority === undefined ? connection : lowPriority(connection, priority);
 
     /** Runs the collector once. Resolves with undefined if it has no answer, or if the node is not connected. */
     const collect = async (signal: AbortSignal, request?: CollectRequest): Promise<Collected | undefined> => {
       // The first snapshot matters most, so no collector may come between its commands.
-      if (link.state().state === 'up') await firstSnapshot;
+      if (connection.state().state === 'up') await firstSnapshot;
       // Just after the configuration has changed, only the facts have a snapshot.
       const snapshot = lastSnapshot ?? cluster()?.facts.units.get(node.name);
-      const reports: (readonly Blindness[])[] = [];
+      const reports: (readonly BlindSpotReason[])[] = [];
       const shell = shellOn(
         prioritisedConnection,
         { ...limits, signal },
-        sees && ((report) => reports.push(report)),
+        blindSpot && ((report) => reports.push(report)),
       );
-      const presentUnits = unitsThere(units, snapshot);
+      const presentUnits = expandUnitPatterns(units, snapshot);
       const run = { ...sharedContext, ...request, shell, snapshot, units: presentUnits, cluster: cluster() };
-      const canRun = link.state().state === 'up' || collector.runsDisconnected;
+      const canRun = connection.state().state === 'up' || collector.runsDisconnected;
       const result = canRun ? await read(run, state) : undefined;
       if (result === undefined && collector.isSignOfLife) takenMs = Number.NEGATIVE_INFINITY;
       // A run that sends no command keeps the blind spots of the run before.
-      if (sees && reports.length > 0) blindSpots.set(name, toBlindSpots(reports.flat(), sees));
+      if (blindSpot && reports.length > 0) blindSpots.set(name, toBlindSpots(reports.flat(), blindSpot));
       return toCollected(name, node.name, result);
     };
     return {
       ...collector,
-      ask: collect,
+      collect,
       maySlowDown: () => collector.maySlowDown?.(state, cluster()) === true,
     };
   };
@@ -167,7 +172,9 @@ export const createNodeCollector = (
     signalFeed,
     /** The watched units, and patterns for those that only the node knows. */
     units,
-    collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(bindCollector),
+    collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || optInCollectors.includes(name)).map(
+      bindCollector,
+    ),
     /** Returns the blind spots that the collectors reported in their last runs. */
     blindSpots: (): readonly BlindSpot[] =>
       [...blindSpots.values()].every(({ length }) => length === 0)
@@ -184,7 +191,8 @@ export const createNodeCollector = (
      * undefined if a new snapshot is needed.
      */
     confirm: async (signal: AbortSignal): Promise<SnapshotResult | undefined> => {
-      const [atMs, ageMs] = [clock.now(), clock.monotonic() - takenMs];
+      const atMs = clock.now();
+      const ageMs = clock.monotonic() - takenMs;
       const ping = isSnapshotCurrent() ? signalFeed?.()?.confirm() : undefined;
       const pong = ping && (await waitAtMost(ping, PONG_WAIT_MS, signal, clock));
       const isSubscribed = pong?.kind === 'value' && pong.value;
@@ -196,11 +204,11 @@ export const createNodeCollector = (
      * Reads the memory usage of the units that are unhealthy, which later snapshots then include. Resolves with
      * the last snapshot plus this usage; with undefined if all units are healthy.
      */
-    askMemory: async (signal: AbortSignal): Promise<NodeUnits | undefined> => {
+    readMemoryUsage: async (signal: AbortSignal): Promise<NodeUnits | undefined> => {
       const unhealthyNames = unhealthyUnits(cluster(), node.name);
       if (lastSnapshot === undefined || unhealthyNames.length === 0) return undefined;
       await details.read(
-        shellOn(link, { signal, timeoutMs: DETAILS_TIMEOUT_MS }),
+        shellOn(connection, { signal, timeoutMs: DETAILS_TIMEOUT_MS }),
         lastSnapshot,
         unhealthyNames,
       );
@@ -212,23 +220,23 @@ export const createNodeCollector = (
 /** Creates a `NodeCollector` for each node of the configuration that has a link. */
 export const nodeCollectors = (
   config: { topology: Topology; inventory: Inventory; ssh: { sudo: boolean } },
-  connectionTo: ((node: NodeName) => Link | undefined) | undefined,
+  connectionTo: ((node: NodeName) => SshConnection | undefined) | undefined,
   options: NodeCollectorOptions &
-    Pick<CollectorContext, 'clock' | 'isOnce' | 'ownActions'> & {
+    Pick<CollectorContext, 'clock' | 'isOnce' | 'readConsoleActions'> & {
       readonly signalFeed?: (node: NodeName) => SignalFeed | undefined;
       readonly takeLogs?: (node: NodeName) => readonly LogObservation[];
     },
 ): readonly NodeCollector[] => {
   const { topology, inventory, ssh } = config;
   const addresses = new Set(inventory.nodes.map(({ address }) => address));
-  const { clock, isOnce, ownActions } = options;
-  const sharedContext = { topology, sudo: ssh.sudo, clock, isOnce, ownActions, addresses };
+  const { clock, isOnce, readConsoleActions } = options;
+  const sharedContext = { topology, sudo: ssh.sudo, clock, isOnce, readConsoleActions, addresses };
   return inventory.nodes.flatMap((node) => {
     const connection = connectionTo?.(node.name);
     const signalFeed = () => options.signalFeed?.(node.name);
     const takeLogs = () => options.takeLogs?.(node.name) ?? [];
     return connection
-      ? createNodeCollector({ ...sharedContext, node, link: connection, signalFeed, takeLogs }, options)
+      ? createNodeCollector({ ...sharedContext, node, connection, signalFeed, takeLogs }, options)
       : [];
   });
 };

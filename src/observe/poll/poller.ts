@@ -10,9 +10,9 @@ export type PollTask = {
   /** The time between the starts of two runs. With Infinity, the task runs only when `pollNow` names it. */
   readonly intervalMs: number;
   /** Up to this many failures in a row the interval does not grow, so that a fault is confirmed quickly. Default 2. */
-  readonly patience?: number;
+  readonly failuresBeforeBackoff?: number;
   /** Called after each run: returns the next interval, for tasks whose interval changes. */
-  readonly paceMs?: () => number;
+  readonly nextIntervalMs?: () => number;
   /**
    * Runs one poll; resolves to true on success, and a throw counts as a failure. The task must set its own deadline and
    * obey the signal.
@@ -181,7 +181,7 @@ export const createPoller = (options: PollerOptions) => {
   const nextRunMs = ({ intervalMs, failuresInRow, task }: Entry, startedMs: number): number => {
     if (failuresInRow === 0 && tickMs !== undefined && intervalMs >= tickMs)
       return Math.round((startedMs + intervalMs) / tickMs) * tickMs;
-    const delayMs = delayAfter(intervalMs, failuresInRow, random(), task.patience);
+    const delayMs = delayAfter(intervalMs, failuresInRow, random(), task.failuresBeforeBackoff);
     const isAligned = tickMs !== undefined && JITTER * delayMs >= tickMs;
     return isAligned ? Math.floor((startedMs + delayMs) / tickMs) * tickMs : startedMs + delayMs;
   };
@@ -199,7 +199,7 @@ export const createPoller = (options: PollerOptions) => {
     }
     running.delete(entry);
     entry.polledMs = ok ? startedMs : undefined;
-    const baseMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
+    const baseMs = entry.task.nextIntervalMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     entry.intervalMs = ok ? baseMs * stretch() : baseMs;
     entry.failuresInRow = ok ? 0 : entry.failuresInRow + 1;
@@ -239,7 +239,7 @@ export const createPoller = (options: PollerOptions) => {
       return stopPromise;
     },
     /** Returns the largest delay among tasks whose last run succeeded, ms; normally 0. */
-    behindMs: (): number => {
+    lagMs: (): number => {
       if (state !== 'started') return 0;
       const nowMs = clock.monotonic();
       let lagMs = 0;

@@ -5,11 +5,16 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
-import { type Answers, hostIn, type QueryName, type Sample } from '../../diagnose/fleet/model.ts';
+import {
+  type FleetQueryResults,
+  hostIn,
+  type QueryName,
+  type Sample,
+} from '../../diagnose/fleet/fleet-types.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';
-import { createMask, type Mask } from '../checks/mask.ts';
+import { createMask, type Mask } from '../checks/mask-credentials.ts';
 import {
   ageQuery,
   type PrometheusConfig,
@@ -19,7 +24,7 @@ import {
   queryOfSeries,
   recordedQuery,
   statesQuery,
-  type Watched,
+  type WatchedFleet,
 } from './queries.ts';
 
 /** A busy Prometheus may need long for thousands of nodes without recorded series. */
@@ -36,22 +41,26 @@ const LABEL_CHARS = 200;
 /** An error is clipped to this length before masking. It exceeds any header, so that an echoed token stays whole. */
 const ERROR_CHARS = 256 * 1024;
 
-export type Trouble = { readonly ok: false; readonly problem: string; readonly remedy: string };
+export type PrometheusFailure = { readonly ok: false; readonly problem: string; readonly remedy: string };
 
-export const trouble = (problem: string, remedy: string): Trouble => ({ ok: false, problem, remedy });
+export const prometheusFailure = (problem: string, remedy: string): PrometheusFailure => ({
+  ok: false,
+  problem,
+  remedy,
+});
 
-type QueryResult = { readonly ok: true; readonly samples: readonly Sample[] } | Trouble;
+type QueryResult = { readonly ok: true; readonly samples: readonly Sample[] } | PrometheusFailure;
 
-export type Looked =
+export type FleetPollResult =
   | {
       readonly ok: true;
-      readonly answers: Answers;
+      readonly answers: FleetQueryResults;
       /** Age of the newest data, ms. */
       readonly ageMs: number;
       /** The rules of `plasmatop metrics --rules` are in use. */
       readonly isRecorded: boolean;
     }
-  | Trouble;
+  | PrometheusFailure;
 
 export type PrometheusClient = ReturnType<typeof createPrometheusClient>;
 
@@ -79,13 +88,13 @@ const REMEDIES: Readonly<Record<number, string>> = {
   422: 'Prometheus refuses queries of this size: load the rules of "plasmatop metrics --rules"',
 };
 
-const statusFailure = (status: number, body: unknown, mask: Mask): Trouble => {
+const statusFailure = (status: number, body: unknown, mask: Mask): PrometheusFailure => {
   const error =
     isJsonObject(body) && typeof body.error === 'string'
       ? `: ${sanitiseLabel(mask.text(body.error.slice(0, ERROR_CHARS)))}`
       : '';
   const remedy = REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select';
-  return trouble(`Prometheus answers ${status}${error}`, remedy);
+  return prometheusFailure(`Prometheus answers ${status}${error}`, remedy);
 };
 
 const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
@@ -128,15 +137,15 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
       if (response.statusCode !== 200) return statusFailure(response.statusCode, body, mask);
       if (isJsonObject(body) && body.isPartial === true) {
         const problem = 'a part of the stores behind Prometheus does not answer';
-        return trouble(problem, 'look into the log of VictoriaMetrics');
+        return prometheusFailure(problem, 'look into the log of VictoriaMetrics');
       }
       const samples = samplesIn(body);
       return samples === undefined
-        ? trouble(`${sanitiseLabel(url)} does not answer like Prometheus`, 'check prometheus.url')
+        ? prometheusFailure(`${sanitiseLabel(url)} does not answer like Prometheus`, 'check prometheus.url')
         : { ok: true, samples };
     } catch (error) {
       const remedy = 'check that it runs, and that prometheus.url and prometheus.ca are right';
-      return trouble(`Prometheus does not answer: ${failureOf(error).detail}`, remedy);
+      return prometheusFailure(`Prometheus does not answer: ${failureOf(error).detail}`, remedy);
     }
   };
 
@@ -148,7 +157,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
   };
 
   /** Queries the series of the recording rules; undefined if there are none. */
-  const queryRecordedSeries = async (fleet: Watched) => {
+  const queryRecordedSeries = async (fleet: WatchedFleet) => {
     const totals = await samplesOf(recordedQuery(fleet, TOTALS));
     if (totals.length === 0) return undefined;
     const { group } = fleet.prometheus;
@@ -164,7 +173,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
   };
 
   /** Queries the series of the exporters, which costs the server more than the recorded ones. */
-  const queryRawSeries = async (fleet: Watched) => {
+  const queryRawSeries = async (fleet: WatchedFleet) => {
     const samplesByQuery: Partial<Record<string, readonly Sample[]>> = {};
     // One at a time: together they would only compete for the CPU of the server.
     for (const [name, query] of Object.entries(queriesOf(fleet)))
@@ -172,7 +181,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
     return { isCounted: false, samplesByQuery };
   };
 
-  const pollFleet = async (fleet: Watched): Promise<Looked> => {
+  const pollFleet = async (fleet: WatchedFleet): Promise<FleetPollResult> => {
     const { node } = fleet.prometheus;
     const fromRules = await queryRecordedSeries(fleet);
     const { isCounted, samplesByQuery } = fromRules ?? (await queryRawSeries(fleet));
@@ -190,8 +199,8 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
       answers: {
         ...results,
         states,
-        asked: queriedNodes,
-        answeringProbeList: respondingProbeList,
+        queriedNodes,
+        passingProbeList: respondingProbeList,
         isCounted,
       },
       ageMs: (age?.value ?? 0) * 1000,
@@ -200,10 +209,10 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
   };
 
   return {
-    ask: runQuery,
+    runQuery,
     /** Runs all queries that are needed to evaluate the fleet. */
-    look: (fleet: Watched): Promise<Looked> =>
-      pollFleet(fleet).catch(({ message, cause }) => cause ?? trouble(message, '')),
+    pollFleet: (fleet: WatchedFleet): Promise<FleetPollResult> =>
+      pollFleet(fleet).catch(({ message, cause }) => cause ?? prometheusFailure(message, '')),
     close: () => agent.close(),
   };
 };

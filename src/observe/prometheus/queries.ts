@@ -3,7 +3,7 @@
  * The series come from node_exporter with its systemd collector, and from blackbox_exporter. Pure.
  */
 import { stringify } from 'yaml';
-import type { QueryName } from '../../diagnose/fleet/model.ts';
+import type { QueryName } from '../../diagnose/fleet/fleet-types.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
 import type { Service, Topology, UnitName } from '../../model/topology.ts';
 
@@ -27,7 +27,7 @@ export type PrometheusConfig = SeriesNames & {
   readonly ca?: string;
 };
 
-export type Watched = {
+export type WatchedFleet = {
   readonly prometheus: SeriesNames;
   readonly topology: Topology;
   /** Distinguishes the recorded series of this cluster from those of others. */
@@ -65,7 +65,7 @@ const anyOf = (label: string, values: Iterable<string>): string =>
 const selector = (name: string, matchers: readonly string[]): string =>
   `${name}{${matchers.filter((matcher) => matcher !== '').join(',')}}`;
 
-const mainUnitsMatcher = ({ topology }: Watched): string =>
+const mainUnitsMatcher = ({ topology }: WatchedFleet): string =>
   anyOf(
     'name',
     topology.services.map(({ unit }) => unit),
@@ -88,7 +88,7 @@ const withPort = (probes: string): string =>
 
 /** Keeps one series for each target and value of `labels`, because an HA pair of servers writes everything twice. */
 const deduplicate = (
-  { prometheus: { group, node } }: Watched,
+  { prometheus: { group, node } }: WatchedFleet,
   series: string,
   labels: readonly string[] = [],
 ): string => `max by (${[...new Set([group ?? node, node, 'instance', ...labels])].join(', ')}) (${series})`;
@@ -97,11 +97,11 @@ const deduplicate = (
 const withHost = (series: string, label: string): string =>
   `label_replace(${series}, "host", "$1", "${label}", "(?:[a-z][a-z0-9+.-]*://)?(\\\\[[^]]+\\\\]|[^/:]+).*")`;
 
-const nodesSelector = ({ prometheus: { job, select } }: Watched, matcher = ''): string =>
+const nodesSelector = ({ prometheus: { job, select } }: WatchedFleet, matcher = ''): string =>
   selector('up', [`job=${JSON.stringify(job)}`, select, matcher]);
 
 /** Every query that can be recorded. */
-export const queriesOf = (fleet: Watched): Readonly<Record<QueryName, string>> => {
+export const queriesOf = (fleet: WatchedFleet): Readonly<Record<QueryName, string>> => {
   const { select, job, node, group, scrapeMs } = fleet.prometheus;
   const nodes = nodesSelector(fleet);
   const units = activeUnits(fleet, [mainUnitsMatcher(fleet)]);
@@ -134,23 +134,23 @@ export const queriesOf = (fleet: Watched): Readonly<Record<QueryName, string>> =
 };
 
 /** Asks for the present state of the watched units of these nodes. */
-export const statesQuery = (fleet: Watched, nodes: readonly string[]): string => {
+export const statesQuery = (fleet: WatchedFleet, nodes: readonly string[]): string => {
   const { node, select } = fleet.prometheus;
   return `${selector('node_systemd_unit_state', [mainUnitsMatcher(fleet), anyOf(node, nodes), select])} == 1`;
 };
 
 /** Asks for the scrape interval in seconds, estimated from the last ten minutes. */
-export const scrapeQuery = (fleet: Watched): string => {
+export const scrapeQuery = (fleet: WatchedFleet): string => {
   const nodes = nodesSelector(fleet);
   return `max((time() - min_over_time(timestamp(${nodes})[10m:5s])) / count_over_time(${nodes}[10m]))`;
 };
 
 /** Asks how many nodes lack the label that should name them. */
-export const namelessQuery = (fleet: Watched): string =>
+export const unlabelledNodesQuery = (fleet: WatchedFleet): string =>
   `count(${nodesSelector(fleet, `${fleet.prometheus.node}=""`)})`;
 
 /** Asks for the probes whose address matches no node with an exporter. */
-export const strangersQuery = (fleet: Watched): string => {
+export const unmatchedProbesQuery = (fleet: WatchedFleet): string => {
   const { node, select } = fleet.prometheus;
   return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesSelector(fleet), node)}`;
 };
@@ -161,7 +161,7 @@ const hostsMatcher = (label: string, hosts: readonly string[]): string =>
 
 /** Asks for the probes of these hosts; with `value`, only for those that have it. */
 export const probesQuery = (
-  { prometheus: { node, select } }: Watched,
+  { prometheus: { node, select } }: WatchedFleet,
   hosts: readonly string[],
   value?: 1,
 ): string => {
@@ -171,11 +171,11 @@ export const probesQuery = (
     .join(' or ');
 };
 
-const activeUnits = (fleet: Watched, matchers: readonly string[]): string =>
+const activeUnits = (fleet: WatchedFleet, matchers: readonly string[]): string =>
   selector('node_systemd_unit_state', ['state="active"', ...matchers, fleet.prometheus.select]);
 
 /** Asks which of the topology's units a node reports. */
-export const unitsQuery = (fleet: Watched, node: string): string =>
+export const unitsQuery = (fleet: WatchedFleet, node: string): string =>
   activeUnits(fleet, [
     unitsMatcher(fleet.topology.services.flatMap(unitNames)),
     hostsMatcher(fleet.prometheus.node, [node]),
@@ -185,14 +185,14 @@ export const unitsQuery = (fleet: Watched, node: string): string =>
 const MEMBERS_MAX = 7;
 
 /** Asks on which nodes a service runs; no answer if there are too many. */
-export const membersQuery = (fleet: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
+export const membersQuery = (fleet: WatchedFleet, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
   const units = deduplicate(fleet, activeUnits(fleet, [unitsMatcher(unitNames(service))]), ['name']);
   return `${units} and on () (count(${units}) <= ${MEMBERS_MAX})`;
 };
 
 const PREFIX = 'plasmatop:';
 
-export const recordedQuery = ({ cluster }: Watched, names: readonly QueryName[]): string =>
+export const recordedQuery = ({ cluster }: WatchedFleet, names: readonly QueryName[]): string =>
   `{__name__=~"${PREFIX}(${names.map((name) => RECORDED_SERIES[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
 
 /** Returns the query that a recorded series stands for; undefined for any other series. */
@@ -200,11 +200,11 @@ export const queryOfSeries = (series: string): QueryName | undefined =>
   QUERY_NAMES.find((name) => `${PREFIX}${RECORDED_SERIES[name]}` === series);
 
 /** Asks for the age of the newest data, in seconds. */
-export const ageQuery = (fleet: Watched, isRecorded: boolean): string =>
+export const ageQuery = (fleet: WatchedFleet, isRecorded: boolean): string =>
   `time() - max(timestamp(${isRecorded ? recordedQuery(fleet, ['nodes']) : nodesSelector(fleet)}))`;
 
 /** The rules file for Prometheus, as YAML. */
-export const recordingRules = (fleet: Watched): string => {
+export const recordingRules = (fleet: WatchedFleet): string => {
   const rules = Object.entries(queriesOf(fleet)).map(([name, expr]) => ({
     record: `${PREFIX}${RECORDED_SERIES[name as QueryName]}`,
     expr,

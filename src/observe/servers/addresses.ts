@@ -46,7 +46,7 @@ export const upstreamsAt = (address: string): readonly Upstream[] => {
 export const JOURNAL: LogDestination = { kind: 'journal' };
 export const OFF: LogDestination = { kind: 'off' };
 
-export const elsewhere = (description: string): LogDestination => ({
+export const unreadableDestination = (description: string): LogDestination => ({
   kind: 'elsewhere',
   description: cleanName(description),
 });
@@ -56,7 +56,7 @@ export const syslogAt = (address: string): LogDestination => {
   const { host, path } = parseAddress(address);
   if (path !== undefined) return JOURNAL;
   if (/^(?:localhost|127\.[\d.]+|::1)$/u.test(host)) return { kind: 'journal', isUdp: true };
-  return elsewhere(host === '' ? 'a syslog server' : `the syslog server ${host}`);
+  return unreadableDestination(host === '' ? 'a syslog server' : `the syslog server ${host}`);
 };
 
 /** The destination for an absolute path, which may name a device. */
@@ -66,7 +66,7 @@ export const fileAt = (rawPath: string): LogDestination => {
   if (/^\/(?:dev\/std(?:out|err)|(?:dev|proc\/(?:self|1))\/fd\/[12])$/u.test(path)) return JOURNAL;
   return sanitiseLine(path, 1024) === path
     ? { kind: 'file', path }
-    : elsewhere(`the oddly named file ${path}`);
+    : unreadableDestination(`the oddly named file ${path}`);
 };
 
 export const pathsOf = (destinations: readonly LogDestination[]): readonly string[] => [

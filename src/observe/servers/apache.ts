@@ -6,17 +6,24 @@
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
 import {
   boundTo,
-  elsewhere,
   fileAt,
   isUsualTlsPort,
   JOURNAL,
   OFF,
   parseAddress,
   pathsOf,
+  unreadableDestination,
   upstreamsAt,
 } from './addresses.ts';
-import { type Directive, distinct, flattened, has, lastValue, named } from './directives.ts';
-import type { Interpreted, Site } from './types.ts';
+import {
+  type Directive,
+  directivesNamed,
+  distinct,
+  flattenDirectives,
+  hasDirective,
+  lastValue,
+} from './directives.ts';
+import type { InterpretedConfiguration, Site } from './types.ts';
 
 const COMMON_FORMAT = '%h %l %u %t "%r" %>s %b';
 
@@ -29,7 +36,9 @@ const isOn = (block: Block, name: string): boolean => lastValue(block, name)?.to
 
 const pathDestination = (path: string): LogDestination => {
   const variable = /\$\{\w{1,100}\}/u.exec(path)?.[0];
-  return variable === undefined ? fileAt(path) : elsewhere(`a path with the unknown variable ${variable}`);
+  return variable === undefined
+    ? fileAt(path)
+    : unreadableDestination(`a path with the unknown variable ${variable}`);
 };
 
 /** `target` is a path, or `|PROGRAM FILE`. */
@@ -38,8 +47,8 @@ const destinationOf = (target: string): LogDestination => {
   const [program = '', ...args] = target.slice(1).split(' ');
   const file = args.join(' ');
   if (['logger', 'systemd-cat', 'cat'].includes(program)) return JOURNAL;
-  if (program === 'remote-logger') return elsewhere('a syslog server');
-  if (file === '') return elsewhere(program === '' ? 'a program' : `the program ${program}`);
+  if (program === 'remote-logger') return unreadableDestination('a syslog server');
+  if (file === '') return unreadableDestination(program === '' ? 'a program' : `the program ${program}`);
   if (program === 'tee') return pathDestination(file);
   // rotatelogs appends a time or a number to a name that has no date in it.
   const suffix = program !== 'cronolog' && !file.includes('%') ? '*' : '';
@@ -49,7 +58,7 @@ const destinationOf = (target: string): LogDestination => {
 /** The formats by their nickname in lower case. The format of `TransferLog` has the empty name. */
 const formatsIn = (block: Block): ReadonlyMap<string, string> =>
   new Map(
-    named(block, 'logformat').map(({ args: [format = '', name = ''] }) => [
+    directivesNamed(block, 'logformat').map(({ args: [format = '', name = ''] }) => [
       name.toLowerCase(),
       unescaped(format),
     ]),
@@ -73,7 +82,7 @@ const settingOf = ({ args }: Directive, formatNamed: FormatLookup, isBuffered: b
 const namesOf = (block: Block): readonly string[] => {
   const addresses = [
     lastValue(block, 'servername') ?? '',
-    ...named(block, 'serveralias').flatMap(({ args }) => args),
+    ...directivesNamed(block, 'serveralias').flatMap(({ args }) => args),
   ];
   return [...new Set(addresses.map((address) => parseAddress(address).host).filter(Boolean))];
 };
@@ -82,12 +91,12 @@ const namesOf = (block: Block): readonly string[] => {
 type Host = { readonly block: Block; readonly addresses: readonly { host: string; port: number }[] };
 
 const hostsOf = (main: Block): readonly Host[] => {
-  const listens = named(main, 'listen').flatMap(({ args: [address = ''] }) => {
+  const listens = directivesNamed(main, 'listen').flatMap(({ args: [address = ''] }) => {
     const { host, port } = parseAddress(address);
     return port === undefined ? [] : { host, port };
   });
   const ports = [...new Set(listens.map(({ port }) => port))];
-  const virtualHosts = named(main, 'virtualhost').map(({ args, children }) => ({
+  const virtualHosts = directivesNamed(main, 'virtualhost').map(({ args, children }) => ({
     block: children,
     addresses: args
       .map(parseAddress)
@@ -105,11 +114,11 @@ const hostsOf = (main: Block): readonly Host[] => {
 /** A virtual host uses the logs of the main server only if it has none of its own. `GlobalLog` always applies. */
 const accessLogsOf = (main: Block, hosts: readonly Host[]): readonly AccessLogSetting[] => {
   const mainFormats = formatsIn(main);
-  const isBuffered = isOn(flattened(main), 'bufferedlogs');
+  const isBuffered = isOn(flattenDirectives(main), 'bufferedlogs');
   const settingsIn = (block: Block, ...names: readonly string[]) => {
     const formats = formatsIn(block);
     const formatNamed = (name: string) => formats.get(name) ?? mainFormats.get(name);
-    return named(block, ...names).map((log) => settingOf(log, formatNamed, isBuffered));
+    return directivesNamed(block, ...names).map((log) => settingOf(log, formatNamed, isBuffered));
   };
   const mainLogs = settingsIn(main, 'customlog', 'transferlog');
   const globalLogs = settingsIn(main, 'globallog');
@@ -118,7 +127,7 @@ const accessLogsOf = (main: Block, hosts: readonly Host[]): readonly AccessLogSe
     const logs = [...(hostLogs.length > 0 ? hostLogs : mainLogs), ...globalLogs].filter(
       ({ destination }) => destination.kind !== 'off',
     );
-    const isOff = logs.length === 0 && !has(block, 'redirect');
+    const isOff = logs.length === 0 && !hasDirective(block, 'redirect');
     const [site] = namesOf(block);
     return (isOff ? [{ destination: OFF }] : logs).map((log) => (site ? { ...log, site } : log));
   });
@@ -131,10 +140,8 @@ const sitesOf = (main: Block, hosts: readonly Host[]): readonly Site[] => {
         .filter(({ block }) => names.some((name) => isOn(block, name)))
         .flatMap(({ addresses }) => addresses.map(({ port }) => port)),
     );
-  const [tlsPorts, proxyProtocolPorts] = [
-    portsWith('sslengine', 'gnutlsenable'),
-    portsWith('remoteipproxyprotocol'),
-  ];
+  const tlsPorts = portsWith('sslengine', 'gnutlsenable');
+  const proxyProtocolPorts = portsWith('remoteipproxyprotocol');
   if (isOn(main, 'remoteipproxyprotocol')) return [];
   return hosts.flatMap(({ block, addresses }) => {
     const names = namesOf(block);
@@ -149,13 +156,14 @@ const sitesOf = (main: Block, hosts: readonly Host[]): readonly Site[] => {
   });
 };
 
-export const interpretApache = (main: Block): Interpreted => {
-  const [allDirectives, hosts] = [flattened(main), hostsOf(main)];
-  const destinations = named(allDirectives, 'pass').map(({ args: [address = ''] }) => address);
+export const interpretApache = (main: Block): InterpretedConfiguration => {
+  const allDirectives = flattenDirectives(main);
+  const hosts = hostsOf(main);
+  const destinations = directivesNamed(allDirectives, 'pass').map(({ args: [address = ''] }) => address);
   return {
     accessLogs: distinct(accessLogsOf(main, hosts)),
     errorLogs: pathsOf(
-      named(allDirectives, 'errorlog').map(({ args: [target = ''] }) => destinationOf(target)),
+      directivesNamed(allDirectives, 'errorlog').map(({ args: [target = ''] }) => destinationOf(target)),
     ),
     sites: distinct(sitesOf(main, hosts)),
     upstreams: distinct(

@@ -1,8 +1,8 @@
 /** Derives the sites and upstreams of Caddy from the directives that `configuration-caddy.awk` prints. Pure. */
 
 import { parseAddress, upstreamsAt } from './addresses.ts';
-import { type Directive, distinct, named } from './directives.ts';
-import type { Interpreted, Site } from './types.ts';
+import { type Directive, directivesNamed, distinct } from './directives.ts';
+import type { InterpretedConfiguration, Site } from './types.ts';
 
 /** Caddy serves a name over TLS, unless its address says `http://` or the port 80. */
 const sitesOf = (siteAddresses: readonly string[]): readonly Site[] => {
@@ -20,7 +20,7 @@ const sitesOf = (siteAddresses: readonly string[]): readonly Site[] => {
 };
 
 /** The logs of Caddy are not read from its configuration, because their format describes itself. */
-export const interpretCaddy = (directives: readonly Directive[]): Interpreted => {
+export const interpretCaddy = (directives: readonly Directive[]): InterpretedConfiguration => {
   const blocks: string[][] = [];
   for (const { name, args } of directives) {
     if (name === 'site') blocks.push([]);
@@ -31,7 +31,7 @@ export const interpretCaddy = (directives: readonly Directive[]): Interpreted =>
     errorLogs: [],
     sites: distinct(blocks.flatMap(sitesOf)),
     upstreams: distinct(
-      named(directives, 'pass').flatMap(({ args: [address = ''] }) => upstreamsAt(address)),
+      directivesNamed(directives, 'pass').flatMap(({ args: [address = ''] }) => upstreamsAt(address)),
     ),
   };
 };

@@ -5,7 +5,7 @@
 
 import type { ConfigurationProblem } from '../../model/server-configuration.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { Lines } from '../systemd/parts.ts';
+import type { Lines } from '../collect/parts.ts';
 
 /** `args` are not sanitised. `children` is empty unless the directive is a block. */
 export type Directive = {
@@ -24,7 +24,7 @@ const FIX_INCLUDE = 'correct the include that names PATH';
 const PROBLEMS = {
   unreadable: ['may not be read by the account', 'let this account read PATH'],
   missing: ['does not exist', 'restore PATH, or correct the option or include that names it'],
-  link: ['is a link that leads to no file', 'repair or remove the link PATH'],
+  connection: ['is a link that leads to no file', 'repair or remove the link PATH'],
   folder: ['is a folder', FIX_INCLUDE],
   special: ['is not a regular file', FIX_INCLUDE],
   name: ['has a control character in its name', 'rename PATH'],
@@ -75,10 +75,12 @@ export const parseDirectives = (lines: Lines) => {
   return { directives, problems: problems.slice(0, PROBLEMS_MAX) };
 };
 
-export const named = (directives: readonly Directive[], ...names: readonly string[]): readonly Directive[] =>
-  directives.filter(({ name }) => names.includes(name));
+export const directivesNamed = (
+  directives: readonly Directive[],
+  ...names: readonly string[]
+): readonly Directive[] => directives.filter(({ name }) => names.includes(name));
 
-export const has = (directives: readonly Directive[], name: string): boolean =>
+export const hasDirective = (directives: readonly Directive[], name: string): boolean =>
   directives.some((directive) => directive.name === name);
 
 /** The first argument of the last directive with this name. */
@@ -86,8 +88,8 @@ export const lastValue = (directives: readonly Directive[], name: string): strin
   directives.findLast((directive) => directive.name === name)?.args[0];
 
 /** The directives with everything in their blocks, in the order of the files. */
-export const flattened = (directives: readonly Directive[]): readonly Directive[] =>
-  directives.flatMap((directive) => [directive, ...flattened(directive.children)]);
+export const flattenDirectives = (directives: readonly Directive[]): readonly Directive[] =>
+  directives.flatMap((directive) => [directive, ...flattenDirectives(directive.children)]);
 
 /** Removes the values that equal an earlier one in content. */
 export const distinct = <T>(values: readonly T[]): readonly T[] => [

@@ -6,16 +6,16 @@ import type { AccessLogSetting, LogDestination } from '../../model/server-config
 import {
   boundTo,
   cleanName,
-  elsewhere,
   isUsualTlsPort,
   JOURNAL,
   OFF,
   parseAddress,
   syslogAt,
+  unreadableDestination,
   upstreamsAt,
 } from './addresses.ts';
-import { type Directive, distinct, has, lastValue, named } from './directives.ts';
-import type { Backend, BackendServer, Interpreted, Listener, Site } from './types.ts';
+import { type Directive, directivesNamed, distinct, hasDirective, lastValue } from './directives.ts';
+import type { Backend, BackendServer, InterpretedConfiguration, Listener, Site } from './types.ts';
 
 const HTTP =
   '%ci:%cp [%tr] %ft %b/%s %TR/%Tw/%Tc/%Tr/%Ta %ST %B %CC %CS %tsc %ac/%fc/%bc/%sc/%rc %sq/%bq %hr %hs %{+Q}r';
@@ -44,14 +44,20 @@ const proxiesOf = (sections: readonly Directive[]): readonly Proxy[] => {
   const defaults = new Map<string, readonly Directive[]>();
   let lastDefaults: readonly Directive[] = [];
   const proxies: Proxy[] = [];
-  for (const { name: kind, args, children } of named(sections, 'defaults', 'frontend', 'listen', 'backend')) {
+  for (const { name: kind, args, children } of directivesNamed(
+    sections,
+    'defaults',
+    'frontend',
+    'listen',
+    'backend',
+  )) {
     const [name = '', from] = args;
     const implicit = kind === 'defaults' ? [] : lastDefaults;
     const settings = [...(from === undefined ? implicit : (defaults.get(from) ?? [])), ...children];
     if (kind === 'defaults') {
       lastDefaults = settings.slice(-INHERITED_MAX);
       defaults.set(name, lastDefaults);
-    } else if (named(settings, 'disabled', 'enabled').at(-1)?.name !== 'disabled') {
+    } else if (directivesNamed(settings, 'disabled', 'enabled').at(-1)?.name !== 'disabled') {
       proxies.push({ kind, name: cleanName(name), settings });
     }
   }
@@ -63,7 +69,7 @@ const numbersFrom = (first: number, last: number): readonly number[] =>
 
 /** The TCP addresses of a listener, with one element for each port of a range. */
 const bindsOf = ({ settings }: Proxy) =>
-  named(settings, 'bind').flatMap(({ args: [address = '', ...options] }) => {
+  directivesNamed(settings, 'bind').flatMap(({ args: [address = '', ...options] }) => {
     const [range = '', lastPort] = /-(\d{1,5})$/u.exec(address) ?? [];
     const { host, port } = parseAddress(address.slice(0, address.length - range.length));
     if (port === undefined || address.includes('@')) return [];
@@ -84,7 +90,12 @@ const fromTemplate = ([prefix = '', range = '', ...serverArgs]: readonly string[
 const backendOf = ({ name, settings }: Proxy): Backend => {
   const servers: BackendServer[] = [];
   let defaultOption: string | undefined;
-  for (const { name: keyword, args } of named(settings, 'default-server', 'server', 'server-template')) {
+  for (const { name: keyword, args } of directivesNamed(
+    settings,
+    'default-server',
+    'server',
+    'server-template',
+  )) {
     if (keyword === 'default-server') {
       defaultOption = args.at(-1) ?? defaultOption;
       continue;
@@ -105,7 +116,7 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
   const defaultBackend = lastValue(settings, 'default_backend') ?? (kind === 'listen' ? name : '');
   const names = [
     defaultBackend,
-    ...named(settings, 'use_backend').map(({ args: [backendName = ''] }) => backendName),
+    ...directivesNamed(settings, 'use_backend').map(({ args: [backendName = ''] }) => backendName),
   ];
   const matchingBackends = [...new Set(names)].flatMap((backendName) => {
     const [start = '', dynamicPart] = backendName.split('%');
@@ -125,7 +136,7 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
 
 /** The last of the directives that set a format wins. HAProxy replaces an HTTP format by the TCP one in TCP mode. */
 const formatOf = ({ settings }: Proxy, { mode }: Listener): string | undefined => {
-  const directive = named(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
+  const directive = directivesNamed(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
   if (directive === undefined) return undefined;
   const [argument = ''] = directive.args;
   if (directive.name === 'log-format')
@@ -142,15 +153,15 @@ const formatOf = ({ settings }: Proxy, { mode }: Listener): string | undefined =
 const destinationOf = (target: string): LogDestination => {
   if (/^(?:stdout|stderr|fd@[12])$/u.test(target)) return JOURNAL;
   const [kind, name] = target.split('@');
-  return name === undefined ? syslogAt(target) : elsewhere(`the ${kind} ${name}`);
+  return name === undefined ? syslogAt(target) : unreadableDestination(`the ${kind} ${name}`);
 };
 
 const isSet = (settings: readonly Directive[], option: string): boolean =>
-  named(settings, option).at(-1)?.args.length === 0;
+  directivesNamed(settings, option).at(-1)?.args.length === 0;
 
 /** Requests are logged at the level info, and with `log-separate-errors` the failed ones at the level err. */
 const logsOf = ({ settings }: Proxy, globalLogs: readonly Directive[]): readonly AccessLogSetting[] => {
-  const logDirectives = named(
+  const logDirectives = directivesNamed(
     settings.slice(settings.findLastIndex(({ name }) => name === 'no-log') + 1),
     'log',
   );
@@ -162,7 +173,7 @@ const logsOf = ({ settings }: Proxy, globalLogs: readonly Directive[]): readonly
     if (!logsAllRequests && !logsErrors) return [];
     return {
       destination: destinationOf(target),
-      ...((options.includes('sample') || has(settings, 'silent')) && { isConditional: true }),
+      ...((options.includes('sample') || hasDirective(settings, 'silent')) && { isConditional: true }),
       ...((!logsAllRequests || isSet(settings, 'dontlog-normal')) && { hasOnlyErrors: true }),
     };
   });
@@ -179,14 +190,15 @@ const accessLogsOf = (
   listener: Listener,
   globalLogs: readonly Directive[],
 ): readonly AccessLogSetting[] => {
-  const [format, site] = [formatOf(proxy, listener), listener.name];
+  const format = formatOf(proxy, listener);
+  const site = listener.name;
   const logs = format === undefined ? [] : logsOf(proxy, globalLogs).map((log) => ({ ...log, format, site }));
-  const isOnlyStats = has(proxy.settings, 'stats') && listener.backends.length === 0;
+  const isOnlyStats = hasDirective(proxy.settings, 'stats') && listener.backends.length === 0;
   return logs.length > 0 || listener.mode === 'tcp' || isOnlyStats ? logs : [{ destination: OFF, site }];
 };
 
 const sitesOf = (proxy: Proxy): readonly Site[] => {
-  const hosts = named(proxy.settings, 'hosts').flatMap(({ args }) => args);
+  const hosts = directivesNamed(proxy.settings, 'hosts').flatMap(({ args }) => args);
   const names = [...new Set(hosts.map((address) => parseAddress(address).host))];
   return bindsOf(proxy)
     .filter(({ options }) => !options.includes('accept-proxy'))
@@ -198,16 +210,18 @@ const sitesOf = (proxy: Proxy): readonly Site[] => {
     }));
 };
 
-export const interpretHaproxy = (sections: readonly Directive[]): Interpreted => {
+export const interpretHaproxy = (sections: readonly Directive[]): InterpretedConfiguration => {
   const proxies = proxiesOf(sections);
-  const globalLogs = named(sections, 'global').flatMap(({ children }) => named(children, 'log'));
+  const globalLogs = directivesNamed(sections, 'global').flatMap(({ children }) =>
+    directivesNamed(children, 'log'),
+  );
   const backendSections = proxies.filter(({ kind }) => kind !== 'frontend');
   const backends = new Map(backendSections.map((proxy) => [proxy.name, backendOf(proxy)]));
   const frontends = proxies
     .filter(({ kind }) => kind !== 'backend')
     .map((proxy) => ({ proxy, listener: listenerOf(proxy, backends) }));
   const addresses = backendSections.flatMap(({ settings }) =>
-    named(settings, 'server', 'server-template').map(
+    directivesNamed(settings, 'server', 'server-template').map(
       ({ name, args }) => args[name === 'server' ? 1 : 2] ?? '',
     ),
   );

@@ -15,8 +15,15 @@ import {
   syslogAt,
   upstreamsAt,
 } from './addresses.ts';
-import { type Directive, distinct, flattened, has, lastValue, named } from './directives.ts';
-import type { Interpreted, Site, Upstream } from './types.ts';
+import {
+  type Directive,
+  directivesNamed,
+  distinct,
+  flattenDirectives,
+  hasDirective,
+  lastValue,
+} from './directives.ts';
+import type { InterpretedConfiguration, Site, Upstream } from './types.ts';
 
 const COMBINED_FORMAT =
   '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"';
@@ -38,10 +45,12 @@ const timeMs = (text: string): number =>
 type Context = { readonly prefix: string; readonly formats: ReadonlyMap<string, string> };
 
 const formatsIn = (http: readonly Directive[]): Context['formats'] => {
-  const customFormats = named(flattened(http), 'log_format').map(({ args: [name = '', ...parts] }) => {
-    const strings = parts[0]?.startsWith('escape=') ? parts.slice(1) : parts;
-    return [name, strings.map(unescaped).join('')] as const;
-  });
+  const customFormats = directivesNamed(flattenDirectives(http), 'log_format').map(
+    ({ args: [name = '', ...parts] }) => {
+      const strings = parts[0]?.startsWith('escape=') ? parts.slice(1) : parts;
+      return [name, strings.map(unescaped).join('')] as const;
+    },
+  );
   return new Map([['combined', COMBINED_FORMAT], ...customFormats]);
 };
 
@@ -72,7 +81,7 @@ type Logs = readonly AccessLogSetting[];
 
 /** The logs of a block. Its own directives replace all inherited ones, and `off` cancels the others of its level. */
 const logsOf = (block: readonly Directive[], inheritedLogs: Logs, context: Context): Logs => {
-  const directives = named(block, 'access_log');
+  const directives = directivesNamed(block, 'access_log');
   if (directives.length === 0) return inheritedLogs;
   if (directives.some(({ args }) => args[0] === 'off')) return [];
   return directives
@@ -81,24 +90,24 @@ const logsOf = (block: readonly Directive[], inheritedLogs: Logs, context: Conte
 };
 
 const rootLocation = (server: readonly Directive[]): readonly Directive[] =>
-  named(server, 'location').find(({ args }) => args[0] === '/')?.children ?? [];
+  directivesNamed(server, 'location').find(({ args }) => args[0] === '/')?.children ?? [];
 
 /** False for a server that only redirects, refuses or shows nginx's own status. */
 const servesSomething = (server: readonly Directive[]): boolean => {
-  const allDirectives = flattened(server);
-  if (has(server, 'return')) return false;
-  if (has(allDirectives, 'pass')) return true;
-  const locations = named(server, 'location').map(({ children }) => children);
+  const allDirectives = flattenDirectives(server);
+  if (hasDirective(server, 'return')) return false;
+  if (hasDirective(allDirectives, 'pass')) return true;
+  const locations = directivesNamed(server, 'location').map(({ children }) => children);
   const isOnlyStatus =
-    has(allDirectives, 'stub_status') &&
-    locations.every((location) => has(location, 'stub_status') || has(location, 'return'));
-  return !isOnlyStatus && !has(rootLocation(server), 'return');
+    hasDirective(allDirectives, 'stub_status') &&
+    locations.every((location) => hasDirective(location, 'stub_status') || hasDirective(location, 'return'));
+  return !isOnlyStatus && !hasDirective(rootLocation(server), 'return');
 };
 
 /** `.example.org` stands for the domain and its subdomains. */
 const namesOf = (server: readonly Directive[]): readonly string[] => [
   ...new Set(
-    named(server, 'server_name').flatMap(({ args }) =>
+    directivesNamed(server, 'server_name').flatMap(({ args }) =>
       args.map((name) => cleanName(name).toLowerCase().replace(/^\./u, '')),
     ),
   ),
@@ -106,7 +115,7 @@ const namesOf = (server: readonly Directive[]): readonly string[] => [
 
 const logsOfServer = (server: readonly Directive[], inheritedLogs: Logs, context: Context): Logs => {
   const serverLogs = logsOf(server, inheritedLogs, context);
-  const locationLogs = flattened(server).flatMap(({ children }) => logsOf(children, [], context));
+  const locationLogs = flattenDirectives(server).flatMap(({ children }) => logsOf(children, [], context));
   const isOff =
     serverLogs.length === 0 &&
     logsOf(rootLocation(server), [], context).length === 0 &&
@@ -128,7 +137,7 @@ const withSharedBuffers = (logs: Logs): Logs => {
 };
 
 const listensOf = (server: readonly Directive[]) => {
-  const listenArgs = named(server, 'listen').map(({ args }) => args);
+  const listenArgs = directivesNamed(server, 'listen').map(({ args }) => args);
   return (listenArgs.length > 0 ? listenArgs : [['80']]).flatMap(([address = '', ...options]) => {
     const { host, port = 80, path } = parseAddress(address);
     if (address === '' || path !== undefined || options.includes('quic')) return [];
@@ -145,7 +154,8 @@ const sitesOf = (servers: readonly (readonly Directive[])[]): readonly Site[] =>
   });
   const socketsWith = (option: string) =>
     new Set(listens.filter(({ options }) => options.includes(option)).map(({ socket }) => socket));
-  const [tlsSockets, proxyProtocolSockets] = [socketsWith('ssl'), socketsWith('proxy_protocol')];
+  const tlsSockets = socketsWith('ssl');
+  const proxyProtocolSockets = socketsWith('proxy_protocol');
   return listens
     .filter(({ socket }) => !proxyProtocolSockets.has(socket))
     .map(({ names, port, host, socket }) => ({
@@ -158,21 +168,27 @@ const sitesOf = (servers: readonly (readonly Directive[])[]): readonly Site[] =>
 
 /** The servers of `upstream` blocks, and the destinations that do not name such a block. */
 const upstreamsOf = (allDirectives: readonly Directive[]): readonly Upstream[] => {
-  const groups = new Set(named(allDirectives, 'upstream').map(({ args }) => args[0]?.toLowerCase()));
-  return named(allDirectives, 'pass', 'server').flatMap(({ name, args: [address = ''] }) =>
+  const groups = new Set(
+    directivesNamed(allDirectives, 'upstream').map(({ args }) => args[0]?.toLowerCase()),
+  );
+  return directivesNamed(allDirectives, 'pass', 'server').flatMap(({ name, args: [address = ''] }) =>
     name === 'pass' && groups.has(parseAddress(address).host) ? [] : upstreamsAt(address),
   );
 };
 
-export const interpretNginx = (directives: readonly Directive[]): Interpreted => {
-  const allDirectives = flattened(directives);
-  const http = named(directives, 'http').flatMap(({ children }) => children);
-  const servers = named(http, 'server').map(({ children }) => children);
+export const interpretNginx = (directives: readonly Directive[]): InterpretedConfiguration => {
+  const allDirectives = flattenDirectives(directives);
+  const http = directivesNamed(directives, 'http').flatMap(({ children }) => children);
+  const servers = directivesNamed(http, 'server').map(({ children }) => children);
   const context = { prefix: lastValue(directives, 'prefix') ?? '', formats: formatsIn(http) };
-  const defaultLogs = named(directives, 'default_access_log').map(({ args }) => settingOf(args, context));
+  const defaultLogs = directivesNamed(directives, 'default_access_log').map(({ args }) =>
+    settingOf(args, context),
+  );
   const inheritedLogs = logsOf(http, defaultLogs, context);
-  const defaultErrorLog = has(directives, 'error_log') ? [] : named(directives, 'default_error_log');
-  const errorLogs = [...defaultErrorLog, ...named(allDirectives, 'error_log')].map(
+  const defaultErrorLog = hasDirective(directives, 'error_log')
+    ? []
+    : directivesNamed(directives, 'default_error_log');
+  const errorLogs = [...defaultErrorLog, ...directivesNamed(allDirectives, 'error_log')].map(
     ({ args: [target = ''] }) =>
       /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
   );

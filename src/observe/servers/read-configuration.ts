@@ -5,33 +5,39 @@
  */
 
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
-import { killedAfter, remoteCommand } from '../../model/text/shell-quote.ts';
+import { remoteCommand, withKillTimeout } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { type Command, parseParts } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { awkPrograms } from '../files/awk-programs.ts';
-import { type Command, parseParts } from '../systemd/parts.ts';
-import type { NodeShell } from '../systemd/shell.ts';
 import { interpretApache } from './apache.ts';
 import { interpretCaddy } from './caddy.ts';
 import { type Directive, lastValue, parseDirectives, problemOf } from './directives.ts';
 import { interpretHaproxy } from './haproxy.ts';
 import { interpretNginx } from './nginx.ts';
-import type { Interpreted, SiteConfiguration, Syntax } from './types.ts';
+import type { InterpretedConfiguration, SiteConfiguration, Syntax } from './types.ts';
 
-const INTERPRETERS: Readonly<Record<Syntax, (directives: readonly Directive[]) => Interpreted>> = {
-  nginx: interpretNginx,
-  apache: interpretApache,
-  haproxy: interpretHaproxy,
-  caddy: interpretCaddy,
-};
+const INTERPRETERS: Readonly<Record<Syntax, (directives: readonly Directive[]) => InterpretedConfiguration>> =
+  {
+    nginx: interpretNginx,
+    apache: interpretApache,
+    haproxy: interpretHaproxy,
+    caddy: interpretCaddy,
+  };
 
 export const SYNTAXES = Object.keys(INTERPRETERS) as readonly Syntax[];
 
 const KILL_AFTER_S = 6;
 const MAX_OUTPUT_BYTES = 2 * 1024 ** 2;
-const EMPTY_CONFIGURATION: Interpreted = { accessLogs: [], errorLogs: [], sites: [], upstreams: [] };
+const EMPTY_CONFIGURATION: InterpretedConfiguration = {
+  accessLogs: [],
+  errorLogs: [],
+  sites: [],
+  upstreams: [],
+};
 
 /** The arguments before the awk program. The filter share/plasmatop-read-only knows each program by its hash. */
-export const CONFIGURATION_COMMAND_START = killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', 'awk');
+export const CONFIGURATION_COMMAND_START = withKillTimeout(KILL_AFTER_S, 'env', 'LC_ALL=C', 'awk');
 
 export const configurationCommand = (syntax: Syntax, unit: UnitName): Command => {
   const programs = awkPrograms();
@@ -42,7 +48,7 @@ export const configurationCommand = (syntax: Syntax, unit: UnitName): Command =>
   ];
 };
 
-type Configuration = Interpreted & SiteConfiguration;
+type Configuration = InterpretedConfiguration & SiteConfiguration;
 
 /** Undefined if the program did not run. Output that was cut off is used as far as it goes, and adds a problem. */
 const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | undefined => {
@@ -69,11 +75,11 @@ export const readConfiguration = async (
   shell: NodeShell,
   syntax: Syntax,
   unit: UnitName,
-): Promise<{ readonly hasAnswered: boolean; readonly configuration?: Configuration }> => {
+): Promise<{ readonly hasResponded: boolean; readonly configuration?: Configuration }> => {
   const result = await shell.run(remoteCommand(configurationCommand(syntax, unit)), {
     maxBytes: MAX_OUTPUT_BYTES,
   });
   return result.ok
-    ? { hasAnswered: true, configuration: parseConfiguration(syntax, result.stdout) }
-    : { hasAnswered: false };
+    ? { hasResponded: true, configuration: parseConfiguration(syntax, result.stdout) }
+    : { hasResponded: false };
 };

@@ -2,9 +2,9 @@
 
 import type { LogSyntax } from '../../model/server-configuration.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
+import { isUp } from '../../model/unit-state.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { raw, repeated, showUnits } from '../systemd/properties.ts';
-import type { NodeShell } from '../systemd/shell.ts';
 import { cleanName } from './addresses.ts';
 import { readConfiguration } from './read-configuration.ts';
 import type { ServerConfiguration } from './types.ts';
@@ -48,17 +48,17 @@ export const readServers = async (
   shell: NodeShell,
   units: readonly UnitName[],
 ): Promise<ReadonlyMap<UnitName, Server> | undefined> => {
-  const { found, failure } = await showUnits(shell, PROPERTIES, units);
+  const { fieldsByUnit, failure } = await showUnits(shell, PROPERTIES, units);
   if (failure !== undefined) return undefined;
   const servers = new Map<UnitName, Server>();
-  for (const [unit, { active, sub, commands }] of found) {
+  for (const [unit, { active, sub, commands }] of fieldsByUnit) {
     const program = programOf(commands.at(-1) ?? '');
     if (!isUp({ active, sub })) continue;
     servers.set(unit, { program });
     const [syntax] = SYNTAX_OF_PROGRAM.find(([, pattern]) => pattern.test(program)) ?? [];
     if (syntax === undefined) continue;
-    const { hasAnswered, configuration } = await readConfiguration(shell, syntax, unit);
-    if (!hasAnswered) return undefined;
+    const { hasResponded, configuration } = await readConfiguration(shell, syntax, unit);
+    if (!hasResponded) return undefined;
     if (configuration) servers.set(unit, { program, configuration: { ...configuration, syntax } });
   }
   return servers;

@@ -50,4 +50,4 @@ export type ServerConfiguration = LogConfiguration &
   };
 
 /** The result of interpreting the directives of one syntax. */
-export type Interpreted = Omit<ServerConfiguration, 'syntax' | 'problems'>;
+export type InterpretedConfiguration = Omit<ServerConfiguration, 'syntax' | 'problems'>;

@@ -1,7 +1,7 @@
 /** Builds the command line of the OpenSSH client. */
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 
-export type Destination = {
+export type SshDestination = {
   /** An alias of ssh_config, a host name or an address. */
   readonly target: string;
   readonly configFile?: string;
@@ -11,7 +11,7 @@ export type Destination = {
 };
 
 /** How to reach one node. */
-export type SshEndpoint = Destination & {
+export type SshEndpoint = SshDestination & {
   /** `Key=value`, each passed with -o. They cannot override the settings that the console depends on. */
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
@@ -38,7 +38,7 @@ export type SshEndpoint = Destination & {
  * runs only `true`, and writes debug messages to stderr.
  */
 export type SshRole =
-  | { readonly kind: 'master'; readonly batch: boolean; readonly isPatient?: boolean }
+  | { readonly kind: 'master'; readonly batch: boolean; readonly waitsForApproval?: boolean }
   | { readonly kind: 'login-test' }
   | { readonly kind: 'shell' }
   | { readonly kind: 'forward'; readonly to: string };
@@ -55,7 +55,7 @@ export const APPROVAL_MS = 120_000;
 /** Printed on stderr in place of a prompt that nobody could have answered. */
 export const PROMPT_MARKER = 'plasmatop: the ProxyCommand asks a question';
 
-export const destinationArgv = ({ configFile, user, options = [] }: Destination): string[] => [
+export const destinationArgv = ({ configFile, user, options = [] }: SshDestination): string[] => [
   ...(configFile === undefined ? [] : ['-F', configFile]),
   ...(user === undefined ? [] : ['-l', user]),
   ...options.flatMap((option) => ['-o', option]),
@@ -65,7 +65,7 @@ export const destinationArgv = ({ configFile, user, options = [] }: Destination)
  * Builds a ProxyCommand that reuses an open connection to a jump host and never prompts. Without `controlPath`, it uses
  * the operator's own ControlMaster from ssh_config.
  */
-export const proxyThrough = (hop: Destination, controlPath?: string): string => {
+export const proxyThrough = (hop: SshDestination, controlPath?: string): string => {
   // ProxyJump is hashed into the name of the operator's control socket (%C), so it must not be overridden there.
   const noFallback = controlPath === undefined ? [] : ['ProxyCommand=false'];
   const settings = ['BatchMode=yes', 'ControlMaster=no', 'LogLevel=ERROR', ...noFallback];
@@ -138,7 +138,7 @@ const sshSettings = (endpoint: SshEndpoint, role: SshRole): readonly string[] =>
   ...endpoint.options,
   'ServerAliveInterval=5',
   // During the login, ssh waits for the server only for the interval times this count.
-  `ServerAliveCountMax=${role.kind === 'master' && role.isPatient ? 24 : 2}`,
+  `ServerAliveCountMax=${role.kind === 'master' && role.waitsForApproval ? 24 : 2}`,
 ];
 
 /** The arguments of `ssh`, without `ssh` itself. */

@@ -8,9 +8,9 @@ import { tryRead } from '../../lib/try-read.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
-import { DETACHED, endWithUs, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
+import { DETACHED, killOnExit, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './process.ts';
 
-export type Destination = {
+export type ForwardDestination = {
   /** A host name or address, as the node sees it. */
   readonly host: string;
   readonly port: number;
@@ -18,7 +18,7 @@ export type Destination = {
   readonly needsSocket?: boolean;
 };
 
-export type Forwarded =
+export type ForwardResult =
   { readonly ok: true; readonly socket: Socket } | { readonly ok: false; readonly failure: SshFailure };
 
 /** Connects both stdin and stdout of ssh to descriptor 3, so that the caller gets a single duplex socket. */
@@ -35,7 +35,7 @@ type ForwardStart =
 /** Resolves when the port has accepted or the attempt has failed. The signal does not close an open connection. */
 export const startForward = async (
   endpoint: SshEndpoint,
-  { host, port }: Destination,
+  { host, port }: ForwardDestination,
   signal: AbortSignal,
 ): Promise<ForwardStart> => {
   const argv = sshArgv(endpoint, { kind: 'forward', to: hostPort(host, port) });
@@ -55,7 +55,7 @@ export const startForward = async (
   const socket = (child.stdio as typeof child.stdio | undefined)?.[3] as Socket | undefined;
   if (socket === undefined) return promise;
   const close = (): void => void socket.destroy();
-  endWithUs(child, new Promise((ended) => child.once('close', ended)));
+  killOnExit(child, new Promise((ended) => child.once('close', ended)));
   // The client does not end by itself while the service keeps its side of the connection open.
   socket.on('error', () => {}).on('close', () => child.kill());
   let stderr = '';
@@ -80,7 +80,7 @@ const REASONS: readonly (readonly [pattern: RegExp, kind: SshFailure['kind']])[]
 ];
 
 /** Builds the failure of a forward. `reason` is sshd's error text, and is empty if an old client did not log it. */
-export const forwardFailure = ({ host, port }: Destination, reason: string): SshFailure => {
+export const forwardFailure = ({ host, port }: ForwardDestination, reason: string): SshFailure => {
   const detail = `connect from the node to ${hostPort(host, port)}`;
   if (reason === '') {
     return { kind: 'refused', detail: `${detail}: refused, or forbidden by its sshd`, remedy: '' };

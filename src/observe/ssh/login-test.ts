@@ -4,20 +4,20 @@ import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type Destination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
+import { type SshDestination, type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
+import { flattenBanner, withBanner } from './banner.ts';
 import {
   CLOSED_REMEDY,
   classifyConnection,
   isTinyssh,
-  noClient,
-  noLogin,
+  loginTimeoutFailure,
+  noClientFailure,
   TINYSSH,
   withJumpReason,
-} from './classify.ts';
-import { CANCELLED } from './connection.ts';
-import { effectiveSsh, isOldClient } from './effective.ts';
-import { runProcess } from './run.ts';
-import { quoted, withBanner } from './said.ts';
+} from './classify-failure.ts';
+import { effectiveSsh, isOldClient } from './effective-config.ts';
+import { CANCELLED } from './master-connection.ts';
+import { runProcess } from './process.ts';
 
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 256 * 1024;
@@ -40,7 +40,7 @@ const parseCertificates = (text: string): readonly Certificate[] =>
 /** Mentions it in a refused login if all certificates have expired, because sshd gives no reason. Never rejects. */
 const withExpiredCertificate = async (
   failure: SshFailure,
-  destination: Destination,
+  destination: SshDestination,
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<SshFailure> => {
@@ -121,7 +121,7 @@ const splitLog = (stderr: string): { readonly log: string; readonly banner: stri
     line.startsWith('sign_and_send_pubkey: ');
   const sshLines = lines.filter((line, index) => !isDebug(line) && isFromSsh(line, index));
   const bannerLines = lines.filter((line, index) => !isDebug(line) && !isFromSsh(line, index));
-  return { log: sshLines.join('\n'), banner: quoted(bannerLines.join('\n')) };
+  return { log: sshLines.join('\n'), banner: flattenBanner(bannerLines.join('\n')) };
 };
 
 /** Reclassifies a close after a key was offered as a refusal: sshd closes like this when PAM rejects the account. */
@@ -153,12 +153,12 @@ export const testLogin = async (
   const login = { ...parseLogin(result.stderr), durationMs: result.durationMs };
   if (isTinyssh(result.stderr)) return { ...login, failure: TINYSSH };
   if (result.end === 'cancelled') return { ...login, failure: CANCELLED };
-  if (result.end === 'not-started') return { ...login, failure: noClient(result.reason) };
+  if (result.end === 'not-started') return { ...login, failure: noClientFailure(result.reason) };
   // The login has succeeded, even if the command hangs.
   if (login.isAuthenticated) return login;
   const { log, banner } = splitLog(result.stderr);
   if (result.end === 'timeout')
-    return { ...login, failure: withBanner(noLogin(endpoint, timeoutMs), banner) };
+    return { ...login, failure: withBanner(loginTimeoutFailure(endpoint, timeoutMs), banner) };
   result.end satisfies 'exited';
   const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
   const explained = await withExpiredCertificate(failure, endpoint, clock, signal);

@@ -1,12 +1,12 @@
 /** Maintains the login to one node or jump host, and reconnects unless that could lock the account. */
 
 import type { Clock } from '../../lib/clock.ts';
-import type { LinkState, SshFailure } from '../../model/observation.ts';
+import type { SshFailure, SshState } from '../../model/observation.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
-import { CLOSING, type Connection, createConnection, NO_MASTER } from './connection.ts';
 import { explainLogin } from './login-test.ts';
 import { type Master, type MasterStart, startMaster } from './master.ts';
-import { failedAgain, retryDelayMs, retryNow, type Tries } from './retry.ts';
+import { CLOSING, createMasterConnection, type MasterConnection, NO_MASTER } from './master-connection.ts';
+import { type RetryState, recordFailedLogin, resetBackoff, retryDelayMs } from './retry.ts';
 import { type WaitResult, waitAtMost } from './wait.ts';
 
 /**
@@ -19,17 +19,20 @@ const RENEW_AGAIN_MS = 60_000;
 const SLOW_LOGIN_SECONDS = 120;
 
 /** The operator at the terminal, whom ssh may prompt. `onLine` prints the messages of ssh and the host meanwhile. */
-export type Person = { readonly onLine: (line: string) => void; readonly signal?: AbortSignal | undefined };
+export type OperatorTerminal = {
+  readonly onLine: (line: string) => void;
+  readonly signal?: AbortSignal | undefined;
+};
 
 export type Login = {
-  readonly state: () => LinkState;
-  readonly connection: () => Connection | undefined;
+  readonly state: () => SshState;
+  readonly connection: () => MasterConnection | undefined;
   /** Why there is no connection; undefined before the first attempt has ended. */
   readonly problem: () => SshFailure | undefined;
   /** The login was refused, and only the operator can start another attempt. */
   readonly hasGivenUp: () => boolean;
   /** Connects unless already connected, even after a refusal. ssh may prompt only if `operator` is given. */
-  readonly connect: (operator?: Person) => Promise<LinkState>;
+  readonly connect: (operator?: OperatorTerminal) => Promise<SshState>;
   /**
    * Resolves to undefined when there is a connection, otherwise to the reason why not. It waits for an attempt that is
    * under way, but starts only the very first one.
@@ -64,18 +67,18 @@ export type LoginDeps = {
   readonly limit: (start: () => Promise<unknown>, isHostUp: boolean, isAlone: boolean) => void;
   readonly isOneAtATime?: () => boolean;
   readonly clock: Clock;
-  readonly onState: (state: LinkState) => void;
+  readonly onState: (state: SshState) => void;
 };
 
 export const createLogin = (deps: LoginDeps): Login => {
   const { clock } = deps;
   const closing = new AbortController();
-  let state: LinkState = { state: 'none' };
-  let connection: Connection | undefined;
-  let connecting: Promise<LinkState> | undefined;
+  let state: SshState = { state: 'none' };
+  let connection: MasterConnection | undefined;
+  let connecting: Promise<SshState> | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
   let interruption = new AbortController();
-  let retryState: Tries | undefined;
+  let retryState: RetryState | undefined;
   let problem: SshFailure | undefined;
   /** The last attempt succeeded. */
   let wasUp = false;
@@ -83,28 +86,28 @@ export const createLogin = (deps: LoginDeps): Login => {
   /** Starts as true, because the route may include a slow jump host. */
   let isRouteSlow = true;
   const isSlow = (): boolean => attempts <= 1 && (isRouteSlow || deps.isOneAtATime?.() === true);
-  const replacedConnections = new Set<Connection>();
+  const replacedConnections = new Set<MasterConnection>();
   /** A replacement needs a socket path of its own, because the old master removes its path when it ends. */
   let socketSuffix = '';
   let renewAtMs = 0;
 
-  const setState = (next: LinkState): LinkState => {
-    // The state stays `result` while a working connection is being replaced.
+  const setState = (next: SshState): SshState => {
+    // The state stays `up` while a working connection is being replaced.
     if (connection !== undefined && state.state === 'up') return state;
     state = next;
     if (!closing.signal.aborted) deps.onState(next);
     return next;
   };
 
-  const reportFailure = (failure: SshFailure): LinkState => {
+  const reportFailure = (failure: SshFailure): SshState => {
     if (connection === undefined) problem = failure;
     return setState({ state: 'failed', sinceMs: clock.now(), failure });
   };
 
   /** Reports a failure, and schedules the next attempt if one is allowed. */
-  const failAndScheduleRetry = (failure: SshFailure): LinkState => {
+  const failAndScheduleRetry = (failure: SshFailure): SshState => {
     const nowMs = clock.monotonic();
-    retryState = failedAgain(retryState, failure, nowMs);
+    retryState = recordFailedLogin(retryState, failure, nowMs);
     const delayMs = retryDelayMs(retryState, nowMs);
     renewAtMs = delayMs === undefined ? Number.POSITIVE_INFINITY : nowMs + RENEW_AGAIN_MS;
     clearTimeout(retryTimer);
@@ -113,8 +116,8 @@ export const createLogin = (deps: LoginDeps): Login => {
     return reportFailure(failure);
   };
 
-  const adoptMaster = (master: Master, endpoint: SshEndpoint): LinkState => {
-    const current = createConnection({ master, endpoint, clock, closing: closing.signal });
+  const adoptMaster = (master: Master, endpoint: SshEndpoint): SshState => {
+    const current = createMasterConnection({ master, endpoint, clock, closing: closing.signal });
     if (connection !== undefined) replacedConnections.add(connection);
     connection = current;
     renewAtMs = 0;
@@ -129,14 +132,19 @@ export const createLogin = (deps: LoginDeps): Login => {
   };
 
   /** Starts the master through the connect queue. A login that waits for its approval gives up its slot. */
-  const startQueued = (endpoint: SshEndpoint, signal: AbortSignal, operator?: Person, isAlone = false) =>
+  const startQueued = (
+    endpoint: SshEndpoint,
+    signal: AbortSignal,
+    operator?: OperatorTerminal,
+    isAlone = false,
+  ) =>
     new Promise<MasterStart>((resolve) => {
       const start = async (onWaiting: () => void): Promise<MasterStart> => {
         const result = await startMaster({
           argv: sshArgv(endpoint, {
             kind: 'master',
             batch: operator === undefined,
-            isPatient: retryState?.kind === 'approval',
+            waitsForApproval: retryState?.kind === 'approval',
           }),
           endpoint,
           timeoutMs: operator === undefined ? endpoint.connectTimeoutMs + LOGIN_GRACE_MS : undefined,
@@ -162,7 +170,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       deps.limit(holdSlot, isHostUp, isAlone);
     });
 
-  const attempt = async (operator?: Person): Promise<LinkState> => {
+  const attempt = async (operator?: OperatorTerminal): Promise<SshState> => {
     clearTimeout(retryTimer);
     interruption = new AbortController();
     const signal = AbortSignal.any([closing.signal, interruption.signal]);
@@ -196,7 +204,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     return state;
   };
 
-  const startAttempt = (operator?: Person): Promise<LinkState> => {
+  const startAttempt = (operator?: OperatorTerminal): Promise<SshState> => {
     connecting ??= attempt(operator).finally(() => {
       connecting = undefined;
     });
@@ -255,7 +263,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     closeReplaced,
     interrupt: () => interruption.abort(),
     noteResponse: () => {
-      const resetState = retryState && retryNow(retryState, clock.monotonic());
+      const resetState = retryState && resetBackoff(retryState, clock.monotonic());
       if (resetState === undefined || connection?.alive() === true) return;
       // The current attempt may have begun before the host was up: with the reset count the next one follows soon.
       retryState = resetState;

@@ -1,12 +1,12 @@
 /** Queues low-priority commands, so that they leave a session free for the snapshot of their node. */
 import PQueue from 'p-queue';
-import type { Link } from './types.ts';
+import type { SshConnection } from './types.ts';
 
 /** The key is the function `spareChannels`, because all wrappers of one connection share it. */
-const queues = new WeakMap<Link['spareChannels'], PQueue>();
+const queues = new WeakMap<SshConnection['spareChannels'], PQueue>();
 
 /** Makes commands wait for a spare channel before their timeout starts. Higher priority goes first. */
-export const lowPriority = (connection: Link, priority = 0): Link => {
+export const lowPriority = (connection: SshConnection, priority = 0): SshConnection => {
   const queue = queues.get(connection.spareChannels) ?? new PQueue();
   queues.set(connection.spareChannels, queue);
   const enqueue = <T>(run: () => Promise<T>): Promise<T> => {

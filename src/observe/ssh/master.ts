@@ -1,22 +1,22 @@
 /** Runs one ControlMaster: an ssh process that connects and keeps the connection until it is killed. */
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterServed } from '../../lib/served.ts';
+import { afterActiveMs } from '../../lib/active-time.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { APPROVAL_MS, type SshEndpoint, unattendedEnvironment } from './argv.ts';
+import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './banner.ts';
 import {
   classifyConnection,
   isTinyssh,
-  noClient,
-  noLogin,
-  silentTunnel,
+  loginTimeoutFailure,
+  noClientFailure,
   TINYSSH,
+  tunnelTimeoutFailure,
   withJumpReason,
-} from './classify.ts';
-import { DETACHED, endSsh, endWithUs, execaInTurn, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
-import { awaitedApproval, missedSignOn, splitBanner, withBanner } from './said.ts';
+} from './classify-failure.ts';
+import { DETACHED, endSsh, execaInTurn, killOnExit, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './process.ts';
 
 const KILL_AFTER_MS = 500;
 /** The last output of ssh may arrive a moment after its end. */
@@ -72,7 +72,7 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
     ...(onLine ? {} : DETACHED),
     forceKillAfterDelay: KILL_AFTER_MS,
   });
-  endWithUs(child, child);
+  killOnExit(child, child);
   let errorText = '';
   let openFailure = '';
   let alive = true;
@@ -110,10 +110,11 @@ const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   const ended = Promise.race([child, exited]).then((result) => {
     alive = false;
     child.stderr.destroy();
-    if (result?.code === 'ENOENT' || result?.code === 'EACCES') return noClient(result.originalMessage ?? '');
+    if (result?.code === 'ENOENT' || result?.code === 'EACCES')
+      return noClientFailure(result.originalMessage ?? '');
     if (exitSignal === 'SIGINT') return reason ?? INTERRUPTED;
-    const { own, banner } = splitBanner(errorText, reason === undefined);
-    const failure = reason ?? classifyConnection(withJumpReason(own, endpoint));
+    const { sshOutput, banner } = splitBanner(errorText, reason === undefined);
+    const failure = reason ?? classifyConnection(withJumpReason(sshOutput, endpoint));
     return isLoggedIn ? failure : withBanner(failure, banner);
   });
   return {
@@ -150,9 +151,9 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   signal.addEventListener('abort', cancel, { once: true });
   const isInTunnel = (): boolean => options.endpoint.hasTunnel === true && !master.hasServerResponded();
   const giveUpAfter = (ms: number) =>
-    afterServed(ms, () => {
+    afterActiveMs(ms, () => {
       const mayAwaitSignOn = isInTunnel() && !options.endpoint.isPlainRelay;
-      master.kill(mayAwaitSignOn ? silentTunnel(ms) : noLogin(options.endpoint, ms));
+      master.kill(mayAwaitSignOn ? tunnelTimeoutFailure(ms) : loginTimeoutFailure(options.endpoint, ms));
     });
   let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
   let cancelApprovalCheck: (() => void) | undefined;
@@ -174,7 +175,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
         return { ok: true, master };
       }
       if (timeoutMs !== undefined && cancelApprovalCheck === undefined && awaitedApproval(master.banner()))
-        cancelApprovalCheck = afterServed(APPROVAL_AFTER_MS, awaitApproval);
+        cancelApprovalCheck = afterActiveMs(APPROVAL_AFTER_MS, awaitApproval);
       await Promise.race([sleep(pauseMs), master.ended]);
     }
     const failure = await master.ended;

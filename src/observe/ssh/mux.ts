@@ -60,11 +60,11 @@ const readerOf = (message: Buffer) => {
 type Reader = ReturnType<typeof readerOf>;
 
 /** `code` is the reason code of RFC 4254, section 5.1. `description` is the server's description, and is not sanitised. */
-export type Refusal = { readonly code: number; readonly description: string };
+export type ChannelRefusal = { readonly code: number; readonly description: string };
 
 export type ChannelEnd = {
   /** The node refused to open the channel, so the command was not sent. */
-  readonly refusal?: Refusal;
+  readonly refusal?: ChannelRefusal;
   /** Set if the command has ended. It is 255 if no exit status was sent, as after a signal. */
   readonly exitCode?: number;
 };
@@ -79,7 +79,7 @@ export type Channel = {
   readonly ended: Promise<ChannelEnd>;
 };
 
-export type ChannelAsk = {
+export type ChannelOpenRequest = {
   readonly type: 'session' | 'direct-tcpip';
   readonly fields?: readonly Field[];
   /** The channel requests to send once it is open, each starting with the request type. */
@@ -91,8 +91,9 @@ export type ChannelAsk = {
 type Send = (type: number, ...fields: readonly Field[]) => void;
 
 /** Creates the streams of one channel, with the flow control of RFC 4254, section 5.2. */
-const createChannel = (send: Send, { type, requests = [] }: ChannelAsk) => {
-  const [opened, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<ChannelEnd>()];
+const createChannel = (send: Send, { type, requests = [] }: ChannelOpenRequest) => {
+  const opened = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<ChannelEnd>();
   /** The node's end of the channel; undefined until the node has confirmed it. */
   let peer: { readonly id: number; readonly maxPacketBytes: number; window: number } | undefined;
   let isClosed = false;
@@ -278,7 +279,7 @@ export const createMux = (controlPath: string) => {
   });
 
   return {
-    open: (request: ChannelAsk): Channel => {
+    open: (request: ChannelOpenRequest): Channel => {
       const { channel, ...controls } = createChannel(send, request);
       if (socket.destroyed) controls.handleDisconnect();
       else if (request.isOverLimit) controls.end({ refusal: { code: 0, description: '' } });

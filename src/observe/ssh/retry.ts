@@ -22,7 +22,7 @@ const TUNNEL_PAUSE_MS = { atStart: 300_000, afterOtherFailure: 60_000, max: 3_60
 const NETWORK_FAILURES: readonly SshFailureKind[] = ['timeout', 'unreachable', 'refused', 'closed', 'dns'];
 
 /** The failed attempts in a row. */
-export type Tries = {
+export type RetryState = {
   readonly kind: SshFailureKind;
   /**
    * The number of failures in a row. It restarts at 1 when a booting host fails in a new way, and at 0 when the host
@@ -32,7 +32,7 @@ export type Tries = {
   /** When the host last appeared to come up, or began to refuse connections after another failure; monotonic, ms. */
   readonly upSinceMs?: number;
   /** One of the failures was a network failure, so the host may have rebooted since. */
-  readonly wasAway?: boolean;
+  readonly wasUnreachable?: boolean;
   /** How many of the failures were refusals of the key. This count is never reset, because a ban looks like a boot. */
   readonly refusals?: number;
   /** Set if the last attempt may have waited for a sign-on: the pause before the next one, ms. */
@@ -51,45 +51,46 @@ const needsFix = (kind: SshFailureKind): boolean =>
   kind === 'no-client';
 
 /** A tunnel that has connected or reported an error before is more likely to wait for a host that reboots. */
-const nextTunnelPauseMs = (previous: Tries | undefined): number => {
+const nextTunnelPauseMs = (previous: RetryState | undefined): number => {
   if (previous === undefined) return TUNNEL_PAUSE_MS.atStart;
   if (previous.tunnelPauseMs === undefined) return TUNNEL_PAUSE_MS.afterOtherFailure;
   return Math.min(TUNNEL_PAUSE_MS.max, 2 * previous.tunnelPauseMs);
 };
 
-export const failedAgain = (
-  previous: Tries | undefined,
+export const recordFailedLogin = (
+  previous: RetryState | undefined,
   { kind, mayAwaitSignOn }: Pick<SshFailure, 'kind' | 'mayAwaitSignOn'>,
   nowMs: number,
-): Tries => {
+): RetryState => {
   const isNewKind = previous?.kind !== kind;
   const upSinceMs = isNewKind && kind === 'refused' ? nowMs : previous?.upSinceMs;
   // A new kind of failure on a host that is coming up is progress, so the count restarts.
   const count = isNewKind && upSinceMs !== undefined ? 1 : (previous?.count ?? 0) + 1;
-  const wasAway = previous?.wasAway === true || NETWORK_FAILURES.includes(kind);
+  const wasUnreachable = previous?.wasUnreachable === true || NETWORK_FAILURES.includes(kind);
   const refusals = (previous?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
   return {
     kind,
     count,
     upSinceMs,
-    wasAway,
+    wasUnreachable,
     refusals,
     ...(mayAwaitSignOn && { tunnelPauseMs: nextTunnelPauseMs(previous) }),
   };
 };
 
 /** Resets the backoff because the host answered a check; undefined if the failure needs a fix first. */
-export const retryNow = (state: Tries, nowMs: number): Tries | undefined =>
+export const resetBackoff = (state: RetryState, nowMs: number): RetryState | undefined =>
   needsFix(state.kind) ? undefined : { ...state, count: 0, upSinceMs: nowMs };
 
 /**
  * Returns the delay before the next attempt, ms. Undefined after a refused login, because fail2ban and pam_faillock
  * count those and lock the operator out. Only a host that was unreachable gets a few more attempts with the key.
  */
-export const retryDelayMs = (state: Tries, nowMs: number): number | undefined => {
-  const { kind, count, upSinceMs, wasAway, refusals = 0 } = state;
+export const retryDelayMs = (state: RetryState, nowMs: number): number | undefined => {
+  const { kind, count, upSinceMs, wasUnreachable, refusals = 0 } = state;
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
-  if (isRefusedLogin(kind)) return kind === 'auth' && wasAway ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
+  if (isRefusedLogin(kind))
+    return kind === 'auth' && wasUnreachable ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
   if (state.tunnelPauseMs !== undefined) return state.tunnelPauseMs;
   // An initrd may run tinyssh until the disks are unlocked.
   if (kind === 'unsupported') return BOOT_MS;

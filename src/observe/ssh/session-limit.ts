@@ -9,7 +9,7 @@ import { waitAtMost } from './wait.ts';
  * the D-Bus feed, the shell that the collectors share, and views that the operator has opened.
  */
 const PURPOSES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
-export type Use = (typeof PURPOSES)[number];
+export type SessionPurpose = (typeof PURPOSES)[number];
 
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */
 const SETTLE_MS = 1000;
@@ -22,23 +22,23 @@ export const FEW_SESSIONS: SshFailure = {
 
 /** Tracks the sessions of one connection, and closes those that matter least when sshd refuses another. */
 export const createSessionLimit = (clock: Clock) => {
-  const openSessions = new Set<{ readonly use: Use; readonly close: () => void }>();
-  const disabledPurposes = new Set<Use>();
+  const openSessions = new Set<{ readonly use: SessionPurpose; readonly close: () => void }>();
+  const disabledPurposes = new Set<SessionPurpose>();
   let lastEvictionMs = Number.NEGATIVE_INFINITY;
   let nextSessionEnd = Promise.withResolvers<void>();
   return {
     /** True if sessions for this purpose are disabled for the rest of the connection. */
-    isClosedTo: (use: Use): boolean => disabledPurposes.has(use),
+    isDisabledFor: (use: SessionPurpose): boolean => disabledPurposes.has(use),
     /** Registers an open session; the returned function is called when it has ended. */
-    hold: (use: Use, close: () => void): (() => void) => {
+    register: (use: SessionPurpose, close: () => void): (() => void) => {
       const session = { use, close };
       openSessions.add(session);
       return () => void openSessions.delete(session);
     },
     /** Closes the least important sessions after sshd has refused one, for a command or for the purpose `refused`. */
-    refused: (refused?: Use): void => {
+    noteRefusal: (refused?: SessionPurpose): void => {
       if (clock.monotonic() - lastEvictionMs < SETTLE_MS) return;
-      const isWanted = (use: Use): boolean =>
+      const isWanted = (use: SessionPurpose): boolean =>
         use === refused || [...openSessions].some((session) => session.use === use);
       const evictedPurpose = PURPOSES.find((use) => !disabledPurposes.has(use) && isWanted(use));
       if (evictedPurpose === undefined) return;
@@ -48,12 +48,12 @@ export const createSessionLimit = (clock: Clock) => {
       for (const { use, close } of openSessions) if (use === evictedPurpose) close();
     },
     /** Must be called when sshd has closed a session. */
-    ended: (): void => {
+    noteSessionEnd: (): void => {
       nextSessionEnd.resolve();
       nextSessionEnd = Promise.withResolvers();
     },
     /** Resolves when a session may be free: one has ended, or some time has passed. */
-    free: async (): Promise<void> => {
+    waitForFreeSession: async (): Promise<void> => {
       await waitAtMost(nextSessionEnd.promise, SETTLE_MS);
     },
   };

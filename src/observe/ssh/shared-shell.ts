@@ -1,16 +1,16 @@
 /** Runs a node's short commands in one persistent shell, because a new session costs more than most of them do. */
 
-import { afterServed } from '../../lib/served.ts';
+import { afterActiveMs } from '../../lib/active-time.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import type { OpenProcess } from './run.ts';
-import { createCollector, type ProcessOptions, type ProcessResult, STDERR_KEPT_CHARS } from './run.ts';
+import type { OpenProcess } from './process.ts';
+import { createOutputBuffer, type ProcessOptions, type ProcessResult, STDERR_KEPT_CHARS } from './process.ts';
 import { waitAtMost } from './wait.ts';
 
 /** Marks the end of each answer, on a line of its own with the exit code. */
-export const OVER = 'plasmatop:over';
-const ENDS_WITH_MARKER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
-const TAIL_CHARS = OVER.length + 6;
+export const COMMAND_END_MARKER = 'plasmatop:over';
+const ENDS_WITH_MARKER = new RegExp(`\\n${COMMAND_END_MARKER} (\\d{1,3})\\n$`, 'u');
+const TAIL_CHARS = COMMAND_END_MARKER.length + 6;
 
 /** A command waits this long for the commands before it, and then gets its own session. */
 const QUEUE_WAIT_MS = 300;
@@ -18,7 +18,7 @@ const QUEUE_WAIT_MS = 300;
 export const SHARED_SHELL = remoteCommand([
   'sh',
   '-c',
-  `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${OVER} $code; done`,
+  `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${COMMAND_END_MARKER} $code; done`,
 ]);
 
 type RunLine = (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
@@ -42,8 +42,8 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
     new Promise((resolve) => {
       if (hasEnded) return resolve(undefined);
       const startedAt = clock.monotonic();
-      const output = createCollector(maxBytes);
-      const errorOutput = createCollector(STDERR_KEPT_CHARS);
+      const output = createOutputBuffer(maxBytes);
+      const errorOutput = createOutputBuffer(STDERR_KEPT_CHARS);
       let tail = '';
       const onOutput = (chunk: Buffer): void => {
         output.take(chunk);
@@ -56,7 +56,7 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Ru
           });
       };
       const cancel = (): void => settle?.('cancelled');
-      const endDeadline = afterServed(timeoutMs, () => settle?.('timeout'));
+      const endDeadline = afterActiveMs(timeoutMs, () => settle?.('timeout'));
       settle = (end) => {
         settle = undefined;
         endDeadline();
@@ -97,9 +97,9 @@ export const createSharedShell = (start: (line: string) => OpenProcess): RunLine
   let isRefused = false;
   let hasResponded = false;
   return async (line, options) => {
-    const untilMs = options.clock.served() + QUEUE_WAIT_MS;
+    const untilMs = options.clock.activeMs() + QUEUE_WAIT_MS;
     while (runningCommand !== undefined) {
-      const waited = await waitAtMost(runningCommand, untilMs - options.clock.served(), options.signal);
+      const waited = await waitAtMost(runningCommand, untilMs - options.clock.activeMs(), options.signal);
       if (waited.kind !== 'value') return undefined;
     }
     if (isRefused || line.includes('\n')) return undefined;

@@ -1,7 +1,7 @@
 /** Closes the connections of a killed console, whose ssh processes would otherwise run as long as the nodes are up. */
 import { spawn } from 'node:child_process';
 import { abandonedDirectories } from '../../lib/process-alive.ts';
-import { DETACHED } from './run.ts';
+import { DETACHED } from './process.ts';
 
 /**
  * Waits for the end of its input, asks the master behind each socket in its directory to exit, and removes the

@@ -1,9 +1,9 @@
 /** Types of ssh connections, and of the commands that run over them. */
 import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../model/inventory.ts';
-import type { LinkState, SshFailure } from '../../model/observation.ts';
-import type { Destination, Forwarded } from './forward.ts';
-import type { Use } from './session-limit.ts';
+import type { SshFailure, SshState } from '../../model/observation.ts';
+import type { ForwardDestination, ForwardResult } from './forward.ts';
+import type { SessionPurpose } from './session-limit.ts';
 
 export type RunResult =
   | {
@@ -24,7 +24,7 @@ export type RunResult =
       /** The command may have reached the node and may still be running there. */
       readonly sent: boolean;
       /** The stdout that had arrived at the timeout; not sanitised. */
-      readonly printed?: string;
+      readonly partialStdout?: string;
       readonly durationMs: number;
     };
 
@@ -43,7 +43,7 @@ export type RunOptions = {
 };
 
 /** How a command started with `open` ended. */
-export type OpenEnd =
+export type OpenCommandEnd =
   /** The command ended by itself; `stderr` is sanitised, several lines. */
   | { readonly kind: 'exited'; readonly exitCode: number; readonly stderr: string }
   | { readonly kind: 'failed'; readonly failure: SshFailure };
@@ -57,11 +57,11 @@ export type OpenCommand = {
   /** Live and not sanitised; `ended` also contains the beginning of it. */
   readonly stderr: Readable;
   /** Never rejects. */
-  readonly ended: Promise<OpenEnd>;
+  readonly ended: Promise<OpenCommandEnd>;
   readonly close: () => void;
 };
 
-export type Opened =
+export type OpenResult =
   { readonly ok: true; readonly command: OpenCommand } | { readonly ok: false; readonly failure: SshFailure };
 
 /** The command for a shell on the node over its connection, to run on the operator's own terminal. */
@@ -69,16 +69,16 @@ export type ShellRoute =
   | {
       readonly ok: true;
       /** The program and its arguments. */
-      readonly words: readonly [string, ...string[]];
+      readonly argv: readonly [string, ...string[]];
       /** Call this after exit code 255. Resolves to the failure if the connection has ended, or else undefined. */
       readonly lost: () => Promise<SshFailure | undefined>;
     }
   | { readonly ok: false; readonly reason: string };
 
 /** One node's connection, as used by probes and actions. No method rejects. */
-export type Link = {
+export type SshConnection = {
   readonly node: NodeName;
-  readonly state: () => LinkState;
+  readonly state: () => SshState;
   /** Whether ssh reaches the node through a jump host or a ProxyCommand. */
   readonly isIndirect: () => Promise<boolean>;
   /** Runs one command. Each argument is quoted and arrives unchanged. */
@@ -92,10 +92,10 @@ export type Link = {
    * count towards `maxChannels`, but does count towards sshd's MaxSessions. If sessions run short, it may be closed,
    * depending on `purpose` (see session-limit.ts).
    */
-  readonly open: (command: readonly string[], purpose?: Use) => Promise<Opened>;
+  readonly open: (command: readonly string[], purpose?: SessionPurpose) => Promise<OpenResult>;
   /**
    * Opens a TCP connection from the node to a port. This does not count towards sshd's MaxSessions. The signal cancels
    * an attempt, but does not close an open connection.
    */
-  readonly forward: (destination: Destination, signal: AbortSignal) => Promise<Forwarded>;
+  readonly forward: (destination: ForwardDestination, signal: AbortSignal) => Promise<ForwardResult>;
 };

@@ -15,7 +15,7 @@ export const waitAtMost = async <T>(
   clock: Clock = systemClock,
 ): Promise<WaitResult<T>> => {
   const { promise: interrupted, resolve } = Promise.withResolvers<WaitResult<T>>();
-  const endDeadline = clock.afterServed(ms, () => resolve({ kind: 'late' }));
+  const endDeadline = clock.afterActiveMs(ms, () => resolve({ kind: 'late' }));
   const onAbort = (): void => resolve({ kind: 'aborted' });
   if (signal?.aborted) onAbort();
   signal?.addEventListener('abort', onAbort);

@@ -9,9 +9,9 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isStartDone, skippedBy } from '../../model/unit.ts';
-import { defineCollector } from './collector.ts';
-import { marker, splitAtMarkers } from './parts.ts';
+import { isStartDone, skippedBy } from '../../model/unit-state.ts';
+import { defineCollector } from '../collect/collector.ts';
+import { marker, splitAtMarkers } from '../collect/parts.ts';
 
 const CONDITION_CHARS = 160;
 const HIDDEN = marker('hidden');
@@ -70,7 +70,7 @@ const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): read
 
 export const conditionsCollector = defineCollector({
   name: 'conditions',
-  sees: { subject: 'start conditions' },
+  blindSpot: { subject: 'start conditions' },
   // No signal reports that a condition is met again, such as by a file that now exists.
   everyMs: 10_000,
   maySlowDown: () => true,
@@ -82,7 +82,7 @@ export const conditionsCollector = defineCollector({
   limits: { timeoutMs: 5000 },
   read: async ({ shell, node, topology, snapshot, plans = [] }) => {
     const plannedUnits = plans
-      .flatMap((plan) => [...plan.units, ...plan.takesAlong, ...plan.starts])
+      .flatMap((plan) => [...plan.units, ...plan.propagatesTo, ...plan.starts])
       .filter((unit) => !unit.endsWith('.target'));
     const testedUnits = [...new Set([...plannedUnits, ...skippedUnits(topology, snapshot)])];
     if (testedUnits.length === 0) return undefined;

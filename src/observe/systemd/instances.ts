@@ -4,20 +4,21 @@
  */
 
 import type { UnitFacts } from '../../model/observation.ts';
-import { byUnitName, fits, isPattern } from '../../model/topology/service-units.ts';
+import { byUnitName, isUnitGlob, matchesUnitPattern } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isEnabled, isIdle, isInactive, isLoaded, isMissing } from '../../model/unit.ts';
-import type { Command, Lines } from './parts.ts';
+import { isEnabled, isIdle, isInactive, isLoaded, isMissing } from '../../model/unit-state.ts';
+import type { Command, Lines } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { showUnits } from './properties.ts';
-import type { NodeShell } from './shell.ts';
-import { STATE_PROPERTIES } from './show.ts';
+import { STATE_PROPERTIES } from './unit-facts.ts';
 
 /** The limit for one node, because every snapshot reads every instance. */
 const MAX_INSTANCES = 200;
 
 type Names = readonly UnitName[];
 
-const matchesAny = (patterns: Names, unit: UnitName) => patterns.some((pattern) => fits(pattern, unit));
+const matchesAny = (patterns: Names, unit: UnitName) =>
+  patterns.some((pattern) => matchesUnitPattern(pattern, unit));
 
 /** Lists the units that systemd has loaded: those that run, have failed, or are enabled. No rights are needed. */
 export const instancesCommand = (patterns: Names): Command => [
@@ -49,12 +50,18 @@ export const withUnloaded = (units: readonly UnitFacts[], patterns: Names, loade
 
 /** Reads placeholder facts for each pattern that none of `units` matches, to show whether its template exists. */
 export const readPlaceholders = async (shell: NodeShell, units: readonly UnitFacts[], patterns: Names) => {
-  const unmatchedPatterns = patterns.filter((pattern) => !units.some(({ unit }) => fits(pattern, unit)));
+  const unmatchedPatterns = patterns.filter(
+    (pattern) => !units.some(({ unit }) => matchesUnitPattern(pattern, unit)),
+  );
   // For an instance that nobody has started, systemd reports the state of the template.
   const exampleOf = (pattern: UnitName): UnitName => pattern.replace('*', 'plasmatop');
-  const { found, failure } = await showUnits(shell, STATE_PROPERTIES, unmatchedPatterns.map(exampleOf));
+  const { fieldsByUnit, failure } = await showUnits(
+    shell,
+    STATE_PROPERTIES,
+    unmatchedPatterns.map(exampleOf),
+  );
   const placeholders = unmatchedPatterns.map((unit): UnitFacts => {
-    const { load = 'not-found', unitFile } = found.get(exampleOf(unit)) ?? {};
+    const { load = 'not-found', unitFile } = fieldsByUnit.get(exampleOf(unit)) ?? {};
     const idleState = { active: 'inactive', sub: 'dead', result: '' };
     return { unit, load: isLoaded({ load }) ? 'unloaded' : load, ...idleState, unitFile };
   });
@@ -63,8 +70,8 @@ export const readPlaceholders = async (shell: NodeShell, units: readonly UnitFac
 
 /** The names of the units that were found by the patterns among `watchedUnits`, for the next snapshot. */
 export const instancesIn = (units: readonly UnitFacts[], watchedUnits: Names): Names => {
-  const patterns = watchedUnits.filter(isPattern);
-  const instances = units.filter(({ unit }) => !isPattern(unit) && matchesAny(patterns, unit));
+  const patterns = watchedUnits.filter(isUnitGlob);
+  const instances = units.filter(({ unit }) => !isUnitGlob(unit) && matchesAny(patterns, unit));
   // Each job or connection may have an instance with a new name, so idle instances are forgotten first.
   if (instances.length > MAX_INSTANCES) instances.sort((a, b) => Number(isIdle(a)) - Number(isIdle(b)));
   return instances.slice(0, MAX_INSTANCES).map(({ unit }) => unit);

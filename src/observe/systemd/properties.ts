@@ -8,8 +8,8 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { type Command, type Lines, linesOf, marker, numberedParts } from './parts.ts';
-import type { NodeShell } from './shell.ts';
+import { type Command, type Lines, linesOf, marker, numberedParts } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 
 /**
  * `value` is undefined if the property is missing or has contradicting values, as when the output for two units has run
@@ -27,7 +27,7 @@ export const raw = (value = ''): string => value;
 export const repeated = (_: unknown, values: Lines): Lines => values;
 
 /** A short sanitised text; undefined if the property is empty or not set. */
-export const word = (value = ''): string | undefined => {
+export const shortText = (value = ''): string | undefined => {
   const text = sanitiseLine(value, 120);
   return text === '' || text === '[not set]' ? undefined : text;
 };
@@ -133,22 +133,22 @@ export const showUnits = async <Table extends PropertyTable>(
   units: readonly UnitName[],
   runtimeDir?: string,
 ): Promise<{
-  found: Map<UnitName, Fields<Table> & { id: string }>;
+  fieldsByUnit: Map<UnitName, Fields<Table> & { id: string }>;
   failure?: SshFailure;
   stderr?: string;
 }> => {
   const byName = <T>(blocks: readonly (T | undefined)[]) =>
     new Map(units.flatMap((unit, index) => (blocks[index] ? [[unit, blocks[index]] as const] : [])));
   // Without units, systemctl would print the properties of the manager.
-  if (units.length === 0) return { found: new Map() };
+  if (units.length === 0) return { fieldsByUnit: new Map() };
   if (!units.some(isUserUnit)) {
     // The marker ends any unfinished line that a login script has printed.
     const result = await shell.run(remoteSequence([['echo', marker('begin')], showCommand(table, units)]));
     if (!result.ok || result.truncated)
-      return { found: new Map(), failure: result.ok ? CUT_SHORT : result.failure };
+      return { fieldsByUnit: new Map(), failure: result.ok ? CUT_SHORT : result.failure };
     const blocks = parseBlocks(table, linesOf(result.stdout));
     // An alias is answered with the real name, so only the order shows which block belongs to which unit.
-    if (result.exitCode === 0 && blocks.length === units.length) return { found: byName(blocks) };
+    if (result.exitCode === 0 && blocks.length === units.length) return { fieldsByUnit: byName(blocks) };
   }
   // systemctl stops at a unit whose command line is not UTF-8, so each unit now gets a command of its own.
   const environment = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];
@@ -156,9 +156,9 @@ export const showUnits = async <Table extends PropertyTable>(
     const command = showCommand(table, [systemdName(unit)]);
     return isUserUnit(unit) ? [...environment, ...command.toSpliced(1, 0, '--user')] : command;
   });
-  const { status, parts, ran } = await shell.parts(numberedParts(commands));
-  if (!ran.ok || status !== 'complete')
-    return { found: new Map(), failure: ran.ok ? CUT_SHORT : ran.failure };
+  const { status, parts, result } = await shell.parts(numberedParts(commands));
+  if (!result.ok || status !== 'complete')
+    return { fieldsByUnit: new Map(), failure: result.ok ? CUT_SHORT : result.failure };
   const blocks = units.map((_, index) => parseBlocks(table, parts[`item${index}`] ?? [])[0]);
-  return { found: byName(blocks), stderr: ran.stderr };
+  return { fieldsByUnit: byName(blocks), stderr: result.stderr };
 };

@@ -1,7 +1,7 @@
 /** Collects the dependencies and start limits of a node's units, which change too seldom to be part of a snapshot. */
 import type { UnitRelations } from '../../model/observation.ts';
 import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
-import { defineCollector } from './collector.ts';
+import { defineCollector } from '../collect/collector.ts';
 import { positive, raw, showUnits, spanMs } from './properties.ts';
 
 /** The table of properties. Dependency lists are reduced to the `knownNames` units. */
@@ -19,7 +19,7 @@ const tableFor = (knownNames: ReadonlySet<string>) => {
 
 export const relationsCollector = defineCollector({
   name: 'relations',
-  sees: { subject: 'dependencies' },
+  blindSpot: { subject: 'dependencies' },
   // Dependencies change only when an administrator edits unit files, and systemd then signals a reload.
   everyMs: 300_000,
   dueAt: ['login', 'reload', 'new-units'],
@@ -28,11 +28,13 @@ export const relationsCollector = defineCollector({
     const systemUnits = units.filter((unit) => !isUserUnit(unit));
     const bootUnits = [...firstBoot.steps, ...bootTargets].map(({ unit }) => unit);
     const knownNames = new Set([...services.flatMap(unitNames), ...bootUnits, ...systemUnits]);
-    const { found } = await showUnits(shell, tableFor(knownNames), systemUnits);
-    if (found.size === 0 && systemUnits.length > 0) return undefined;
-    return [...found].flatMap(([unit, { id, loadState, withinMs, starts, ...lists }]): UnitRelations | [] => {
-      const startLimit = withinMs && starts ? { starts, withinMs } : undefined;
-      return loadState === 'loaded' && knownNames.has(id) ? { unit, startLimit, ...lists } : [];
-    });
+    const { fieldsByUnit } = await showUnits(shell, tableFor(knownNames), systemUnits);
+    if (fieldsByUnit.size === 0 && systemUnits.length > 0) return undefined;
+    return [...fieldsByUnit].flatMap(
+      ([unit, { id, loadState, withinMs, starts, ...lists }]): UnitRelations | [] => {
+        const startLimit = withinMs && starts ? { starts, withinMs } : undefined;
+        return loadState === 'loaded' && knownNames.has(id) ? { unit, startLimit, ...lists } : [];
+      },
+    );
   },
 });

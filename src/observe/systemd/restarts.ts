@@ -3,17 +3,22 @@
  * left out too, because systemd counts those itself.
  */
 
+import {
+  AFTER_BOOT_GRACE_MS,
+  BOOT_SERIES_KEY,
+  EPISODES_TO_RECUR,
+  MAX_EPISODE_GAP_MS,
+} from '../../model/fault-series.ts';
 import type { Recurrence } from '../../model/finding.ts';
 import type { NodeUnits, RestartSeries } from '../../model/observation.ts';
-import { APART_MS, BOOT_MS, BOOTS, EPISODES_TO_RECUR } from '../../model/series.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { asWatched } from '../../model/unit.ts';
-import { defineCollector, type OwnAction } from './collector.ts';
-import { entriesOf, JOURNAL_FIELDS } from './journal-line.ts';
-import { queryJournal } from './journal-query.ts';
-import type { NodeShell } from './shell.ts';
-import { BOOT_MATCHES, JOURNALD } from './unit-changes.ts';
+import { withWatchedAlias } from '../../model/unit-state.ts';
+import { type ConsoleAction, defineCollector } from '../collect/collector.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import { entriesOf, JOURNAL_FIELDS } from '../journal/journal-line.ts';
+import { queryJournal } from '../journal/journal-query.ts';
+import { BOOT_MATCHES, JOURNALD } from './unit-history.ts';
 
 /** The message ids of "Started …" and "Scheduled restart job …". */
 const START_MESSAGES = [
@@ -30,9 +35,9 @@ const LEAD_MS = 10_000;
 /** The times in a journal and in the audit log may differ by this much, ms. */
 const SLACK_MS = 2000;
 
-/** Returns the last series in `times` (oldest first): those after the last gap of more than `APART_MS`. */
+/** Returns the last series in `times` (oldest first): those after the last gap of more than `MAX_EPISODE_GAP_MS`. */
 const latestSeries = (times: readonly number[]): readonly number[] =>
-  times.slice(times.findLastIndex((ms, index) => ms - (times[index - 1] ?? -Infinity) > APART_MS));
+  times.slice(times.findLastIndex((ms, index) => ms - (times[index - 1] ?? -Infinity) > MAX_EPISODE_GAP_MS));
 
 const recurrenceOf = (times: readonly number[]): Recurrence => ({
   count: times.length,
@@ -63,7 +68,7 @@ const readRestarts = async (
     const consoleTimeMs = Math.round(
       boot === thisBoot ? newestMs - (newestUs - monotonicUs) / 1000 : line.atMs - aheadMs,
     );
-    const isDuringBoot = monotonicUs / 1000 < BOOT_MS;
+    const isDuringBoot = monotonicUs / 1000 < AFTER_BOOT_GRACE_MS;
     const isFirstOfBoot = boot !== entries[index + 1]?.boot;
     if (isFirstOfBoot && (line.unit === JOURNALD || isDuringBoot)) {
       bootTimes.push(consoleTimeMs);
@@ -100,11 +105,11 @@ const findRestarter = async (
   return rarestStarter && sanitiseLine(rarestStarter[0], 80);
 };
 
-const isDuring = (ms: number, { fromMs, toMs }: OwnAction): boolean =>
+const isDuring = (ms: number, { fromMs, toMs }: ConsoleAction): boolean =>
   ms > fromMs - SLACK_MS && ms < toMs + SLACK_MS;
 
 /** Whether a console asked for the boot at `ms`. A request explains only one boot, so that a boot loop still counts. */
-const isRequestedBoot = (actions: readonly OwnAction[], ms: number, previousBootMs = 0): boolean =>
+const isRequestedBoot = (actions: readonly ConsoleAction[], ms: number, previousBootMs = 0): boolean =>
   actions.some(
     ({ isReboot, fromMs }) =>
       isReboot && fromMs > Math.max(previousBootMs, ms - BOOTS_APART_MS) && fromMs < ms + SLACK_MS,
@@ -124,7 +129,7 @@ const countBoots = async (
   { atMs, bootId }: NodeUnits,
   previous: { readonly bootId?: string; readonly bootSeenMs?: number; readonly boots?: Recurrence },
   journalBootTimes: readonly number[],
-  actionsSince: (ms: number) => Promise<readonly OwnAction[]>,
+  actionsSince: (ms: number) => Promise<readonly ConsoleAction[]>,
 ) => {
   const { boots, bootSeenMs = atMs } = previous;
   if (previous.bootSeenMs !== undefined && previous.bootId !== bootId) {
@@ -142,7 +147,7 @@ const countBoots = async (
 
 export const restartsCollector = defineCollector({
   name: 'restarts',
-  sees: { subject: 'earlier restarts' },
+  blindSpot: { subject: 'earlier restarts' },
   // The collector runs when a unit has started, unless systemd has counted that as an automatic restart.
   isDue: (current, previous) =>
     current.units.some(({ unit, activeEnterMs, restarts: automaticRestarts = 0 }) => {
@@ -152,12 +157,12 @@ export const restartsCollector = defineCollector({
         automaticRestarts <= (previousUnit?.restarts ?? Infinity)
       );
     }),
-  read: async ({ shell, node, snapshot, cluster, clock, ownActions }) => {
+  read: async ({ shell, node, snapshot, cluster, clock, readConsoleActions }) => {
     if (snapshot === undefined) return undefined;
     const { bootId, monotonicMs } = snapshot;
     const uptimeMs = monotonicMs ?? Math.max(...snapshot.units.map(({ stateChangeMs = 0 }) => stateChangeMs));
     const recentlyStarted = snapshot.units.filter(
-      ({ activeEnterMs = -Infinity }) => uptimeMs - activeEnterMs < APART_MS,
+      ({ activeEnterMs = -Infinity }) => uptimeMs - activeEnterMs < MAX_EPISODE_GAP_MS,
     );
     const { times, bootTimes, aheadMs } = await readRestarts(
       shell,
@@ -165,10 +170,10 @@ export const restartsCollector = defineCollector({
       snapshot,
     );
 
-    const actionsSince = async (ms: number) => (await ownActions?.(node.name, ms)) ?? [];
+    const actionsSince = async (ms: number) => (await readConsoleActions?.(node.name, ms)) ?? [];
     const series = new Map<string, RestartSeries>();
     for (const [realName, restartTimes] of times) {
-      const { unit } = asWatched(snapshot, { unit: realName });
+      const { unit } = withWatchedAlias(snapshot, { unit: realName });
       const mayRecur = restartTimes.length >= EPISODES_TO_RECUR;
       const consoleActions = mayRecur ? await actionsSince(restartTimes[0] ?? 0) : [];
       const unrequestedTimes = restartTimes.filter(
@@ -186,9 +191,9 @@ export const restartsCollector = defineCollector({
     }
 
     const previousFacts = cluster?.facts.restarts.get(node.name);
-    const previous = { ...previousFacts, boots: previousFacts?.series.get(BOOTS) };
+    const previous = { ...previousFacts, boots: previousFacts?.series.get(BOOT_SERIES_KEY) };
     const { boots, bootSeenMs } = await countBoots(snapshot, previous, bootTimes, actionsSince);
-    if (boots !== undefined) series.set(BOOTS, boots);
+    if (boots !== undefined) series.set(BOOT_SERIES_KEY, boots);
     return { bootId, bootSeenMs, series };
   },
 });

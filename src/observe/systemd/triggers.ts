@@ -2,7 +2,7 @@
 import type { TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { linesOf } from './parts.ts';
+import { linesOf } from '../collect/parts.ts';
 import { blocksIn, pairsIn, spanMs } from './properties.ts';
 
 const DATE_CHARS = 40;

@@ -10,10 +10,10 @@ import type { FailedCommand, MemoryUse, NodeUnits, UnitFacts } from '../../model
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasCommandFailed, isRunning, ranOutOfMemory } from '../../model/unit.ts';
-import type { Lines } from './parts.ts';
+import { hasCommandFailed, isRunning, ranOutOfMemory } from '../../model/unit-state.ts';
+import type { Lines } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { type Fields, positive, showUnits } from './properties.ts';
-import type { NodeShell } from './shell.ts';
 
 /** The memory usage of a running unit is read again after this time. */
 const REFRESH_MS = 12_000;
@@ -124,14 +124,14 @@ export const createUnitDetails = (clock: Pick<Clock, 'monotonic'>) => {
         return cached === undefined || (isRunning(facts) && readMs - cached.readMs >= REFRESH_MS);
       });
       if (dueUnits.length === 0) return;
-      const { found, failure } = await showUnits(shell, DETAILS, [
+      const { fieldsByUnit, failure } = await showUnits(shell, DETAILS, [
         ...dueUnits.map(({ unit }) => unit),
         SYSTEM_SLICE,
       ]);
       if (failure !== undefined) return;
-      const slices = new Set([...found.values()].flatMap((fields) => fields.slices));
-      const sliceResult = await showUnits(shell, DETAILS, [...slices.difference(found)]);
-      const fieldsByName = new Map([...found, ...sliceResult.found]);
+      const slices = new Set([...fieldsByUnit.values()].flatMap((fields) => fields.slices));
+      const sliceResult = await showUnits(shell, DETAILS, [...slices.difference(fieldsByUnit)]);
+      const fieldsByName = new Map([...fieldsByUnit, ...sliceResult.fieldsByUnit]);
       const states = new Set(units.map(cacheKeyOf));
       cache = new Map([...cache].filter(([state]) => states.has(state)));
       for (const facts of dueUnits)

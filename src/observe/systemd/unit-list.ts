@@ -2,11 +2,12 @@
 
 import { sanitiseLine, sanitiseMessage } from '../../model/text/sanitise.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
-import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit.ts';
 import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
-import { type CollectorRun, defineCollector } from './collector.ts';
+import { hasFailed, isInactive, isMissing, isRunning } from '../../model/unit-state.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { type Lines, linesOf } from '../collect/parts.ts';
+import { FROM_DISK } from '../collect/read-file.ts';
 import { instancesCommand } from './instances.ts';
-import { type Lines, linesOf } from './parts.ts';
 import {
   type Fields,
   microsecondsAsMs,
@@ -18,7 +19,6 @@ import {
   raw,
   spanMs,
 } from './properties.ts';
-import { FROM_DISK } from './read-file.ts';
 
 /** Units of other kinds, such as devices and slices, are listed only if they have failed. */
 const KINDS = ['service', 'timer', 'socket', 'mount', 'scope'];
@@ -131,15 +131,15 @@ const byImportance = (a: ListedUnit, b: ListedUnit): number => {
 };
 
 /** Reads the list. Above `maxUnits`, the failed units and those with the most memory are kept. Never rejects. */
-export const askUnitList = async (
+export const readUnitList = async (
   run: Pick<CollectorRun, 'shell' | 'clock' | 'maxUnits' | 'lastList'>,
 ): Promise<UnitList> => {
   const { shell, clock, maxUnits = Infinity, lastList } = run;
   const atMs = clock.monotonic();
-  const { status, parts, ran } = await shell.parts(UNIT_LIST_PARTS);
+  const { status, parts, result } = await shell.parts(UNIT_LIST_PARTS);
   const times = { atMs, tookMs: clock.monotonic() - atMs };
-  if (!ran.ok || parts.list.length === 0)
-    return { ...times, units: [], lack: ran.ok && status === 'not-run' ? 'refused' : 'no answer' };
+  if (!result.ok || parts.list.length === 0)
+    return { ...times, units: [], failure: result.ok && status === 'not-run' ? 'refused' : 'no answer' };
   const { names: cachedNames = [], reuses = 1 } = lastList?.files ?? {};
   const filesResult = reuses > 0 ? undefined : await shell.run(FILES_COMMAND);
   const names = filesResult?.ok
@@ -157,17 +157,17 @@ export const askUnitList = async (
     ...times,
     files: { names, reuses: filesResult ? FILES_REUSES : reuses - 1 },
     units: units.slice(0, maxUnits),
-    isCut: ran.truncated || units.length > maxUnits,
+    isTruncated: result.truncated || units.length > maxUnits,
     ...(psResult?.ok !== false && { isRss: rss.size > 0 }),
   };
 };
 
 export const unitListCollector = defineCollector({
   name: 'unit-list',
-  sees: { subject: 'the list of all units' },
+  blindSpot: { subject: 'the list of all units' },
   dueAt: ['units-view'],
   isOptIn: true,
   priority: -1,
   limits: { timeoutMs: 30_000, maxBytes: 4 * 1024 ** 2 },
-  read: async (run) => ({ kind: 'view', data: { unitList: await askUnitList(run) } }),
+  read: async (run) => ({ kind: 'view', data: { unitList: await readUnitList(run) } }),
 });

@@ -3,21 +3,21 @@
  * follows them from the watched units to all units that a job may propagate to. No rights are needed.
  */
 
-import { WORKLOAD_SCOPES } from '../../model/managers.ts';
+import { WORKLOAD_SCOPES } from '../../model/cluster-managers.ts';
 import type { UnitSettings } from '../../model/observation.ts';
 import {
   DEPENDENCIES,
   JOB_TYPES,
   needsSettings,
   propagate,
+  settingValues,
   UNIT_SETTINGS,
-  valuesOf,
 } from '../../model/propagation.ts';
-import { isPattern, isUserUnit, userUnit } from '../../model/topology/service-units.ts';
+import { isUnitGlob, isUserUnit, userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasFailed, isInactive } from '../../model/unit.ts';
-import { type CollectorRun, defineCollector } from './collector.ts';
-import { linesOf } from './parts.ts';
+import { hasFailed, isInactive } from '../../model/unit-state.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { linesOf } from '../collect/parts.ts';
 import { parseBlocks, showCommand, showUnits } from './properties.ts';
 
 /** Units beyond these limits count as not read. */
@@ -50,9 +50,10 @@ const PROPERTIES = Object.fromEntries(
 
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
   const runtimeDir = snapshot?.units.find(({ account }) => account)?.account?.runtimeDir;
-  const { found } = await showUnits(shell, PROPERTIES, units, runtimeDir);
-  return [...found].flatMap(([unit, fields]): UnitSettings | [] => {
-    const [load, active] = [fields.LoadState?.[0], fields.ActiveState?.[0]];
+  const { fieldsByUnit } = await showUnits(shell, PROPERTIES, units, runtimeDir);
+  return [...fieldsByUnit].flatMap(([unit, fields]): UnitSettings | [] => {
+    const load = fields.LoadState?.[0];
+    const active = fields.ActiveState?.[0];
     if (load === undefined || active === undefined) return [];
     const values = SETTINGS.flatMap((name) => {
       const list = fields[name] ?? [];
@@ -70,18 +71,20 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
 type SettingsRun = Pick<CollectorRun, 'shell' | 'snapshot'>;
 
 /** Reads the settings of the `roots` and of the units that they lead to, except unreadable ones. Never rejects. */
-export const askUnitSettings = async (
+export const readUnitSettings = async (
   run: SettingsRun,
   roots: readonly UnitName[],
 ): Promise<readonly UnitSettings[]> => {
-  const allJobs = roots.flatMap((unit) => (isPattern(unit) ? [] : JOB_TYPES.map((type) => ({ unit, type }))));
+  const allJobs = roots.flatMap((unit) =>
+    isUnitGlob(unit) ? [] : JOB_TYPES.map((type) => ({ unit, type })),
+  );
   const settingsByUnit = new Map<UnitName, UnitSettings>();
   const queriedUnits = new Set<UnitName>();
   for (let round = 0; round < MAX_ROUNDS; round += 1) {
     const { jobs, unread } = propagate(allJobs, (unit) => settingsByUnit.get(unit));
     const neighbours = jobs.flatMap(({ unit }) =>
       (['Requisite', 'UpheldBy', 'TriggeredBy'] as const).flatMap((name) =>
-        valuesOf(settingsByUnit.get(unit), name),
+        settingValues(settingsByUnit.get(unit), name),
       ),
     );
     const units = [...new Set([...unread, ...neighbours]).difference(queriedUnits)].slice(
@@ -108,14 +111,14 @@ export const unitSettingsCollector = defineCollector({
   everyMs: 300_000,
   dueAt: ['plan', 'send', 'reload', 'boot'],
   isNeededBy: ({ verb }) => needsSettings(verb),
-  againWhile: ({ facts }, { name }) => facts.unitSettings.get(name)?.length === 0,
+  repeatsWhile: ({ facts }, { name }) => facts.unitSettings.get(name)?.length === 0,
   limits: { timeoutMs: 10_000, isShared: true },
   read: async (run) => {
     const { node, units, cluster, plans = [] } = run;
     const previous = cluster?.facts.unitSettings.get(node.name);
     if (previous === undefined && plans.length === 0) return undefined;
     const roots = [...units, ...plans.flatMap((plan) => plan.units)];
-    const settings = await askUnitSettings(run, roots);
+    const settings = await readUnitSettings(run, roots);
     // An empty answer lets a plan know that the settings could not be read.
     return settings.length === 0 && plans.length === 0 ? undefined : settings;
   },

@@ -6,7 +6,7 @@ import { type UnitSet, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { MANAGER, PROPERTIES, UNIT_PATH } from './bus-client.ts';
 import { type Message, nameOfLabel } from './dbus/message.ts';
-import { STATE_PROPERTIES, withProperties } from './show.ts';
+import { STATE_PROPERTIES, withProperties } from './unit-facts.ts';
 
 const INVOCATION_BYTES = 16;
 /** How many job ends are kept per unit between two drains; the newest stay. */
@@ -91,7 +91,7 @@ export class UnitSignals {
       }
       for (const end of ends) observations.push({ kind: 'job-end', node, end: { ...end, atMs } });
     }
-    return { observations, moved: changedUnits };
+    return { observations, changedUnits };
   }
 
   #pendingOf(unit: UnitName): Pending {

@@ -1,7 +1,7 @@
 /** Turns systemd's CPU and memory counters into rounded figures, so that most snapshots equal the one before. Pure. */
 import type { NodeUnits, UnitFacts, UnitUsage } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasProcesses } from '../../model/unit.ts';
+import { hasProcesses } from '../../model/unit-state.ts';
 
 /** The figures of a node are updated together, at this interval. CPU usage is the mean over the interval. */
 const TICK_MS = 10_000;

@@ -1,15 +1,15 @@
 /** Reads user units from the systemd of the ssh account (`systemctl --user`), and detects those of other accounts. */
 
 import type { UnitFacts } from '../../model/observation.ts';
-import { shortList } from '../../model/text/durations.ts';
+import { shortList } from '../../model/text/phrases.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { defineCollector } from './collector.ts';
-import { marker, splitAtMarkers } from './parts.ts';
+import { defineCollector } from '../collect/collector.ts';
+import { marker, splitAtMarkers } from '../collect/parts.ts';
+import type { NodeShell } from '../collect/shell.ts';
 import { propertyList } from './properties.ts';
-import type { NodeShell } from './shell.ts';
-import { parseShow, UNIT_PROPERTIES, unreadableUnit } from './show.ts';
+import { parseShow, UNIT_PROPERTIES, unreadableUnit } from './unit-facts.ts';
 
 /** The lines that the script may print about the account, before the first unit. */
 const MARK = { lingers: marker('lingers'), runtimeDir: marker('runtime '), noManager: marker('none') };
@@ -46,7 +46,7 @@ export const parseUserUnits = (stdout: string, units: readonly UnitName[]): read
 };
 
 /** Reads the facts of user units. A failure makes them `unreadable`, and does not affect the rest of the snapshot. */
-export const askUserUnits = async (shell: NodeShell, units: readonly UnitName[]) => {
+export const readUserUnits = async (shell: NodeShell, units: readonly UnitName[]) => {
   const result = await shell.run(remoteCommand(['sh', '-c', SCRIPT, 'sh', ...units.map(systemdName)]));
   return parseUserUnits(result.ok ? result.stdout : '', units);
 };
@@ -57,7 +57,7 @@ export const ACCOUNTS_PARTS = { own: [['id', '-un']], lingering: [['ls', '/var/l
 /** The only result is a blind spot: the systemd of another account answers only that account and root. */
 export const accountsCollector = defineCollector({
   name: 'accounts',
-  sees: { subject: 'the units of other accounts', hides: 'faults' },
+  blindSpot: { subject: 'the units of other accounts', hides: 'faults' },
   everyMs: 300_000,
   dueAt: ['login'],
   limits: { timeoutMs: 5000, isShared: true },
@@ -67,7 +67,7 @@ export const accountsCollector = defineCollector({
       (name) => /^\w[\w.@-]{0,63}$/u.test(name) && !parts.own.includes(name),
     );
     if (otherAccounts.length > 0)
-      shell.cannotSee({
+      shell.reportBlindSpot({
         subject: `the user units of ${shortList(otherAccounts, 3)}`,
         why: 'each account has its own systemd',
         remedy: `to watch them, run another console with ${otherAccounts[0]} as its ssh user`,

@@ -1,5 +1,5 @@
 /** Defines a row of the key table: a command with its keys, its texts, its precondition and its effect. */
-import type { Change } from '../outcome.ts';
+import type { StateChange } from '../outcome.ts';
 import type { AppState, ViewId } from '../state.ts';
 import type { Chord } from './chords.ts';
 
@@ -44,16 +44,16 @@ export type KeyRow<Name extends string = string> = {
   /** True, or why the key is off now; the text may name keys as in `help`. */
   readonly enabled?: (state: AppState) => true | string;
   /** Runs the command. Several rows may have the same command, and then each runs in its own views. */
-  readonly run: (state: AppState) => Change;
+  readonly run: (state: AppState) => StateChange;
 };
 
 /**
  * Builds `enabled` and `run` for a command that needs something to act on. `find` returns that, or the reason why the
  * key is off.
  */
-export const acting = <Found extends object>(
+export const commandWithTarget = <Found extends object>(
   find: (state: AppState) => Found | string,
-  run: (state: AppState, target: Found) => Change,
+  run: (state: AppState, target: Found) => StateChange,
 ): Pick<KeyRow, 'enabled' | 'run'> => ({
   enabled: (state) => {
     const target = find(state);
@@ -66,4 +66,4 @@ export const acting = <Found extends object>(
 });
 
 /** The views that are lists with a selected row. */
-export const LISTS = ['tree', 'nodes', 'events', 'units'] as const;
+export const LIST_VIEWS = ['tree', 'nodes', 'events', 'units'] as const;

@@ -6,33 +6,33 @@
 
 import type { Verb } from '../../model/actions/verbs.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
+import type { CustomCommandKey } from '../custom-commands.ts';
 import { awaitedInput } from '../dialog.ts';
-import type { OwnKey } from '../own-commands.ts';
 import { type AppState, topFrame } from '../state.ts';
 import { READING_COMMANDS, unitToWatch } from '../unit-commands.ts';
 import type { KeyRow, Scope } from './binding.ts';
 import { chordLabel } from './chords.ts';
 import { withKeys } from './remap.ts';
-import { ACTING_KEYS, SELDOM_KEYS } from './tables/acting.ts';
-import { EVERYWHERE_KEYS, LOG_IN_KEY } from './tables/everywhere.ts';
+import { ACTION_KEYS, RARE_ACTION_KEYS } from './tables/actions.ts';
+import { BROWSING_KEYS } from './tables/browsing.ts';
+import { customCommandBinding } from './tables/custom-commands.ts';
+import { GLOBAL_KEYS, LOG_IN_KEY } from './tables/global.ts';
 import { DIALOG_KEYS, PALETTE_KEYS, TYPING_KEYS } from './tables/inputs.ts';
 import { LOGS_KEYS } from './tables/logs.ts';
-import { LOOKING_KEYS } from './tables/looking.ts';
-import { ownBinding } from './tables/own.ts';
 
 const ROWS = [
   ...DIALOG_KEYS,
   ...PALETTE_KEYS,
   LOG_IN_KEY,
-  ...ACTING_KEYS,
+  ...ACTION_KEYS,
   ...LOGS_KEYS,
-  ...LOOKING_KEYS,
-  ...SELDOM_KEYS,
+  ...BROWSING_KEYS,
+  ...RARE_ACTION_KEYS,
   ...TYPING_KEYS,
-  ...EVERYWHERE_KEYS,
+  ...GLOBAL_KEYS,
 ];
 
-export type Command = (typeof ROWS)[number]['command'] | Verb | OwnKey;
+export type Command = (typeof ROWS)[number]['command'] | Verb | CustomCommandKey;
 
 export type Binding = KeyRow<Command>;
 
@@ -42,7 +42,7 @@ type WithMode = Pick<AppState, 'mode'>;
 export const BINDINGS: readonly Binding[] = ROWS;
 
 export const bindingsOf = ({ mode }: WithMode): readonly Binding[] =>
-  withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(ownBinding)] : BINDINGS, mode.keys);
+  withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(customCommandBinding)] : BINDINGS, mode.keys);
 
 /** How to reach a command: its first key, or `:reload` without one. Undefined if the palette has no key either. */
 export const keyLabel = (state: WithMode, command: string, ascii = false): string | undefined => {
@@ -104,7 +104,7 @@ const ACTION_CONTROLS: readonly Command[] = ['cancel-action', 'mark'];
  */
 export const availability = (state: AppState, binding: Binding): true | string => {
   if (state.mode.source === 'past') {
-    const returnHint = state.now === undefined ? '' : '; {now} returns to the present';
+    const returnHint = state.liveStatus === undefined ? '' : '; {now} returns to the present';
     if (binding.risk || ACTION_CONTROLS.includes(binding.command)) {
       return withKeyLabels(state, `a recording is shown, so nothing can be changed${returnHint}`);
     }

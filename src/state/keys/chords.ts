@@ -52,7 +52,7 @@ const namedChord = (text: string): Chord | undefined =>
   CONFIG_NAMES.find(([name]) => name === text.toLowerCase())?.[1];
 
 /** True for one letter, digit, punctuation mark or symbol. */
-export const isTyped = (text: string): boolean => /^[\p{L}\p{N}\p{P}\p{S}]$/u.test(text);
+export const isPrintableCharacter = (text: string): boolean => /^[\p{L}\p{N}\p{P}\p{S}]$/u.test(text);
 
 type ParsedChord =
   | { readonly ok: true; readonly chord: Chord }
@@ -65,11 +65,11 @@ const EXAMPLES =
 
 /** Parses a chord from the configuration (`j`, `G`, `PgUp`, `ctrl-x`, `alt-x`), or says why it cannot be a key. */
 export const readChord = (text: string): ParsedChord => {
-  if (text === ' ' || isTyped(text)) return { ok: true, chord: text };
+  if (text === ' ' || isPrintableCharacter(text)) return { ok: true, chord: text };
   const namedKey = namedChord(text);
   if (namedKey !== undefined) return { ok: true, chord: namedKey };
   const [, modifier = '', key = ''] = /^(ctrl|alt)-(.)$/iu.exec(text) ?? [];
-  if (modifier.toLowerCase() === 'alt' && isTyped(key)) return { ok: true, chord: `alt-${key}` };
+  if (modifier.toLowerCase() === 'alt' && isPrintableCharacter(key)) return { ok: true, chord: `alt-${key}` };
   const chord = `ctrl-${key.toLowerCase()}`;
   if (modifier === '' || !/^ctrl-[a-z]$/u.test(chord)) return invalid('is not a key', EXAMPLES);
   const reserved = RESERVED[chord];

@@ -8,10 +8,10 @@ import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { hasProvedStep } from '../../act/plan/fix-steps.ts';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
-import { deadUnits } from '../../diagnose/health/units-to-start.ts';
-import type { Stop } from '../../diagnose/what-if/model.ts';
+import { predictBringUp } from '../../diagnose/health/units-to-start.ts';
+import type { Stop } from '../../diagnose/what-if/forecast-types.ts';
 import type { Verb } from '../../model/action.ts';
-import { verbBarred } from '../../model/actions/permissions.ts';
+import { verbDenialReason } from '../../model/actions/permissions.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -22,15 +22,15 @@ import {
   nodeByName,
   subjectUnitName,
 } from '../../model/lookup.ts';
-import { refOf } from '../../model/resource-ref.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
 import type { PlanRequest } from '../../model/rollout.ts';
-import { ownRunningRollouts } from '../actions.ts';
-import { askedOf, isAnswerable, whyOf } from '../dialog.ts';
+import { localRunningRollouts } from '../actions.ts';
+import { canConfirm, confirmationIdentity, initialReasonField } from '../dialog.ts';
 import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
-import { markedFor, requestFor } from '../rollouts.ts';
+import { markedTargetsFor, requestFor } from '../rollouts.ts';
 import { selectedGroup, selectedStep, selectedSubject, selectedUnit } from '../rows.ts';
 import type { AppState, Dialog } from '../state.ts';
-import { siblingsRefusal } from '../units.ts';
+import { siblingsRefusal } from '../unit-rows.ts';
 import { stopOf } from '../what-if.ts';
 
 /** Explains why the selected row has no target for the verb. */
@@ -42,7 +42,7 @@ const noTargetReason = (state: AppState, verb: Verb): string => {
   if (subject === undefined) return 'nothing is selected';
   if (verb === 'rerun') return 'choose a step, a service or a node';
   if (verb !== 'restart') return 'choose a service or a node';
-  const isStep = refOf(subject)?.kind === 'step';
+  const isStep = parseResourceRef(subject)?.kind === 'step';
   return isStep ? 'a first-boot step cannot be restarted: {act} runs it again' : 'choose a service first';
 };
 
@@ -50,26 +50,30 @@ const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): t
   const inventoryNode = nodeByName(inventory, node);
   const snapshot = facts.units.get(node);
   // If systemd does not answer, the last snapshot is outdated and cannot rule out a bring-up.
-  if (inventoryNode === undefined || snapshot === undefined || isSystemdSilent(facts.links.get(node)))
+  if (inventoryNode === undefined || snapshot === undefined || isSystemdSilent(facts.connections.get(node)))
     return true;
-  const { starts, leftDown } = deadUnits(topology, inventoryNode, snapshot, facts.conditions.get(node));
+  const { starts, leftDown } = predictBringUp(topology, inventoryNode, snapshot, facts.conditions.get(node));
   return nodeEligibility('bring-up', node, starts, leftDown);
 };
 
 /** Checks that the verb has a target here, and that the node's account is not known to lack the rights for it. */
 export const needsTarget = (state: AppState, verb: Verb): true | string => {
-  const row = verb === 'bring-up' || verbs[verb].namesNothing ? undefined : selectedUnit(state);
+  const row = verb === 'bring-up' || verbs[verb].takesNoUnits ? undefined : selectedUnit(state);
   const refusal = row && siblingsRefusal(state, row);
   const request = refusal ?? requestFor(state, verb) ?? noTargetReason(state, verb);
   if (typeof request === 'string') return request;
   // The plan checks marked rows, and the targets of a rollout.
-  if (!('target' in request) || markedFor(state, verb).length > 0) return true;
+  if (!('target' in request) || markedTargetsFor(state, verb).length > 0) return true;
   const { node } = request.target;
   const result = verb === 'bring-up' ? mayBringUp(state, node) : true;
   if (result !== true) return result;
   return (
-    verbBarred(node, state.facts.rights.get(node), verb, subjectUnitName(state.cluster, request.target)) ??
-    true
+    verbDenialReason(
+      node,
+      state.facts.rights.get(node),
+      verb,
+      subjectUnitName(state.cluster, request.target),
+    ) ?? true
   );
 };
 
@@ -104,8 +108,8 @@ export const needsFix = ({ cluster }: AppState): true | string => {
 export const shellDialog = (state: AppState): Dialog | string => {
   const resolved = resolveShellNode(state);
   if (typeof resolved === 'string') return resolved;
-  const connection = state.cluster.nodes.get(resolved.node)?.link ?? { state: 'none' };
-  if (isConnected(connection)) return { kind: 'shell', node: resolved.node, ...whyOf(state) };
+  const connection = state.cluster.nodes.get(resolved.node)?.connection ?? { state: 'none' };
+  if (isConnected(connection)) return { kind: 'shell', node: resolved.node, ...initialReasonField(state) };
   if (connection.state === 'failed') return `no shell on ${resolved.node}: ${connection.failure.detail}`;
   return connection.state === 'connecting'
     ? `ssh to ${resolved.node} is still connecting`
@@ -121,7 +125,8 @@ export const needsRecording = ({ mode, logs }: AppState): true | string => {
 /** Checks that no action is running, because nobody would see its outcome after the console quits. */
 export const needsNoRunningAction = (state: AppState): true | string => {
   // While the past is shown, the actions that count are those that run now.
-  const [rollout] = state.mode.source === 'past' ? (state.now?.running ?? []) : ownRunningRollouts(state);
+  const [rollout] =
+    state.mode.source === 'past' ? (state.liveStatus?.running ?? []) : localRunningRollouts(state);
   if (rollout === undefined) return true;
   const name = rolloutName(rollout.plan);
   return singleActionOf(rollout)?.phase === 'waiting'
@@ -130,7 +135,10 @@ export const needsNoRunningAction = (state: AppState): true | string => {
 };
 
 /** A key that may be part of typed text never confirms. The message names the key that does. */
-export const textIsNoYes = ({ ui: { dialog, unreadable } }: AppState): string => {
-  const result = isAnswerable({ dialog: dialog && { ...dialog, seen: askedOf(dialog) }, unreadable });
+export const textKeyRefusal = ({ ui: { dialog, unreadable } }: AppState): string => {
+  const result = canConfirm({
+    dialog: dialog && { ...dialog, armedFor: confirmationIdentity(dialog) },
+    unreadable,
+  });
   return result === true ? 'Press {confirm} to confirm. This key could be part of a typed text.' : result;
 };

@@ -2,7 +2,7 @@
  * Decodes terminal input into keys. An escape sequence may arrive in several parts, seconds apart on a slow link. It
  * still counts as one key, or as none if the console does not use it, but never as text.
  */
-import { type Chord, isTyped } from './chords.ts';
+import { type Chord, isPrintableCharacter } from './chords.ts';
 
 /** The name of a key, such as `j` or `ctrl-c`, or the text of a bracketed paste. */
 type Key = Chord | { readonly pasted: string };
@@ -88,7 +88,7 @@ const codedChord = (code: string, modifiers = '1', event = ''): Chord | undefine
   const modifierBits = Number(modifiers) - 1;
   if ((modifierBits & CTRL) !== 0) return /^[a-z]$/u.test(char) ? `ctrl-${char}` : undefined;
   if ((modifierBits & SHIFT) !== 0 && char === '\t') return 'shift-tab';
-  return (modifierBits & ALT) !== 0 && isTyped(char) ? `alt-${char}` : charChord(char);
+  return (modifierBits & ALT) !== 0 && isPrintableCharacter(char) ? `alt-${char}` : charChord(char);
 };
 
 const sequenceChord = (sequence: string): Chord | undefined => {
@@ -121,7 +121,7 @@ const firstToken = (input: string): Token | undefined => {
   if (input === ESC || INCOMPLETE.test(input)) return undefined;
   const nextChar = String.fromCodePoint(input.codePointAt(1) ?? 0);
   // Either Esc and a key soon after it, or Alt and that key: the key table decides which (resolve.ts).
-  return isTyped(nextChar)
+  return isPrintableCharacter(nextChar)
     ? { key: `alt-${nextChar}`, length: ESC.length + nextChar.length }
     : { key: 'esc', length: ESC.length };
 };

@@ -6,17 +6,17 @@
 
 import type { ActionTarget } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
-import { REBOOT } from '../../model/actions/own-command.ts';
+import { REBOOT } from '../../model/actions/custom-command.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { refOf } from '../../model/resource-ref.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
-import { type Hit, search } from '../../model/text/fuzzy.ts';
+import { fuzzySearch, type Hit } from '../../model/text/fuzzy.ts';
 import { placedTargets } from '../../model/topology/targets.ts';
+import { customCommandByKey, customCommandTargets, customCommandTitle } from '../custom-commands.ts';
 import { oncePerState } from '../derived.ts';
-import type { AppEvent, Choice } from '../events.ts';
+import type { AppEvent, PaletteChoice } from '../events.ts';
 import { withUi } from '../outcome.ts';
-import { ownOf, ownTargets, ownText } from '../own-commands.ts';
 import { withDetailOf } from '../palette.ts';
 import { resolveShellNode, rowVerb } from '../resolve-target.ts';
 import { requestFor } from '../rollouts.ts';
@@ -24,7 +24,7 @@ import { selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
 import { isUnnamedLevel } from '../tree/rows.ts';
-import { jobRequest } from '../unit-commands.ts';
+import { timerJobRequest } from '../unit-commands.ts';
 import { availability, type Binding, bindingsOf, type Command, liveBindings, titleOf } from './bindings.ts';
 import type { Chord } from './chords.ts';
 import { needsNoRunningAction, needsRecording } from './conditions.ts';
@@ -32,14 +32,14 @@ import { needsNoRunningAction, needsRecording } from './conditions.ts';
 type PaletteEntry = {
   /** Stays the same as long as the entry's text does. */
   readonly id: string;
-  readonly words: string;
+  readonly text: string;
   /** Kind of the entry, such as "view" or "service"; empty for an action. */
   readonly kind: string;
   /** The title of a command that changes the cluster. `words` begins with it. */
   readonly verb?: string;
   /** The key that does the same here. */
   readonly chord: Chord | undefined;
-  readonly choice: Choice;
+  readonly choice: PaletteChoice;
   /** True, or why the entry is off now. */
   readonly available: () => true | string;
 };
@@ -48,7 +48,7 @@ export type PaletteHit = Hit<PaletteEntry>;
 
 /** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
 const subjectLabel = (id: ResourceId | undefined): string | undefined => {
-  const ref = refOf(id);
+  const ref = parseResourceRef(id);
   if (ref?.kind === 'service') return ref.service;
   if (ref?.kind === 'level') return `level ${ref.level}`;
   return ref && 'node' in ref ? targetPhrase(ref) : undefined;
@@ -78,8 +78,9 @@ const targetLabelOf = (state: AppState, command: Command): string | undefined =>
 };
 
 const entryText = (state: AppState, binding: Binding): string => {
-  const customCommand = binding.command === 'reboot' ? REBOOT : ownOf(state, binding.command);
-  if (customCommand !== undefined) return ownText(customCommand, ownTargets(state, customCommand));
+  const customCommand = binding.command === 'reboot' ? REBOOT : customCommandByKey(state, binding.command);
+  if (customCommand !== undefined)
+    return customCommandTitle(customCommand, customCommandTargets(state, customCommand));
   if (binding.command === 'view-units') return `${binding.title} (top)`;
   return withRow(binding.command, titleOf(state, binding), targetLabelOf(state, binding.command));
 };
@@ -92,7 +93,7 @@ const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean
 
 const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
   const activeBindings = liveBindings(state);
-  const verb = jobRequest(state) ? 'act' : rowVerb(state);
+  const verb = timerJobRequest(state) ? 'act' : rowVerb(state);
   const entries = activeBindings
     .filter((binding) => !repeatsNavigationKey(binding))
     // The tabs are on the screen already, but a view can still be found by its name.
@@ -112,7 +113,7 @@ const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntr
       const label = entryText(state, binding);
       return {
         id: `${binding.command} ${label}`,
-        words: label,
+        text: label,
         kind: binding.kind === 'tab' || ['next-steps', 'impact'].includes(binding.command) ? 'view' : '',
         verb: binding.risk && titleOf(state, binding),
         chord: binding.chords[0],
@@ -133,7 +134,7 @@ const allTargets = ({ topology, inventory }: AppState): readonly ActionTarget[] 
 
 const placeEntry = (to: ResourceId, label: string, kind: string): PaletteEntry => ({
   id: `go ${to}`,
-  words: label,
+  text: label,
   kind,
   chord: undefined,
   choice: { kind: 'go', to },
@@ -174,7 +175,7 @@ const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
     const label = withRow(command, binding.title, row);
     return {
       id: `${command} ${label}`,
-      words: label,
+      text: label,
       kind: '',
       verb: binding.risk && binding.title,
       chord: binding.chords[0],
@@ -204,7 +205,7 @@ const weightOf = ({ choice }: PaletteEntry): number => {
 };
 
 /** True if the match begins in the middle of a verb, as "top" does in "stop". Such a match is never intended. */
-const startsInsideVerb = ({ item: { verb = '' }, at: [first = 0] }: PaletteHit): boolean =>
+const startsInsideVerb = ({ item: { verb = '' }, positions: [first = 0] }: PaletteHit): boolean =>
   first > 0 && first < verb.length && !' -'.includes(verb[first - 1] ?? '');
 
 /** "@03:10" goes to that time of a recording. */
@@ -213,13 +214,13 @@ const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
   if (ofDayMs === undefined) return [];
   const item: PaletteEntry = {
     id: text,
-    words: `show ${text.slice(1)}`,
+    text: `show ${text.slice(1)}`,
     kind: 'time',
     chord: undefined,
     choice: { kind: 'travel', ofDayMs },
     available: () => needsRecording(state),
   };
-  return [{ item, at: [] }];
+  return [{ item, positions: [] }];
 };
 
 /** The entries that match the typed text, best first; empty while the palette is closed. */
@@ -239,7 +240,9 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
   const entries = [...local, ...otherTargets.filter(({ id }) => !localIds.has(id))];
   return [
     ...timeHits(state, palette.text.trim()),
-    ...search(palette.text, entries, ({ words }) => words, weightOf).filter((hit) => !startsInsideVerb(hit)),
+    ...fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(
+      (hit) => !startsInsideVerb(hit),
+    ),
   ];
 });
 
@@ -247,7 +250,7 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
 export const paletteIndex = (state: AppState): number =>
   Math.max(
     0,
-    paletteHits(state).findIndex(({ item }) => item.id === state.ui.palette?.at),
+    paletteHits(state).findIndex(({ item }) => item.id === state.ui.palette?.selectedId),
   );
 
 /** The event of a palette key; undefined for a command that does not need the list. */

@@ -4,7 +4,7 @@
  * action.
  */
 
-import { askedOf, awaitedInput } from '../dialog.ts';
+import { awaitedInput, confirmationIdentity } from '../dialog.ts';
 import type { AppEvent } from '../events.ts';
 import type { AppState, Dialog } from '../state.ts';
 import { availability, bindingsOf, type Command, liveScopes, withKeyLabels } from './bindings.ts';
@@ -53,7 +53,7 @@ const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined
 };
 
 export const resolve = (state: AppState, chord: Chord): Resolution => {
-  if (state.ui.away) return { kind: 'none' };
+  if (state.ui.isTerminalHandedOver) return { kind: 'none' };
   const ignored = resolveIfIgnored(state, chord);
   if (ignored !== undefined) return ignored;
   const table = bindingsOf(state);
@@ -102,7 +102,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
 export const isNewConfirmation = (current: Dialog | undefined, previous: Dialog | undefined): boolean =>
   current !== undefined &&
   (previous === undefined ||
-    askedOf(current) !== askedOf(previous) ||
+    confirmationIdentity(current) !== confirmationIdentity(previous) ||
     awaitedInput(current) !== awaitedInput(previous));
 
 type Store = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };

@@ -1,13 +1,13 @@
 /** Runs a command of the key table. Whether its key is enabled has been checked before, in resolve.ts. */
 
-import { type Change, withEffect } from '../outcome.ts';
+import { type StateChange, withEffect } from '../outcome.ts';
 import { showRemotePage } from '../remote-page.ts';
 import { type AppState, topFrame } from '../state.ts';
 import { READING_COMMANDS, unitToWatch } from '../unit-commands.ts';
 import { bindingsOf, type Command } from './bindings.ts';
 
 /** Runs the command's row for the view on the screen. A command that does not apply changes nothing. */
-export const runCommand = (state: AppState, command: Command): Change => {
+export const runCommand = (state: AppState, command: Command): StateChange => {
   const rows = bindingsOf(state).filter((row) => row.command === command);
   const binding = rows.find(({ scopes }) => scopes.includes(topFrame(state.ui).view)) ?? rows[0];
   if (binding === undefined) return state;

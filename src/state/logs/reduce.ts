@@ -5,11 +5,11 @@
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
 import { EVERY_PRIORITY, findRow, parseSearch } from '../../logs/filter-rows.ts';
-import type { LogBatches, LogMode, LogPart } from '../../logs/model.ts';
+import type { LogBatches, LogMode, LogPart } from '../../logs/log-types.ts';
 import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
-import { type Change, type Outcome, push, withoutTop, withUi } from '../outcome.ts';
+import { type Outcome, pushView, type StateChange, withoutTop, withUi } from '../outcome.ts';
 import { type AppState, frameOf, topFrame } from '../state.ts';
-import { footIndex, type LogSubject, type LogsState, logRows } from './state.ts';
+import { bottomRowIndex, type LogSubject, type LogsState, logRows } from './state.ts';
 import { runsOf, searchSubject } from './subject.ts';
 
 /** Rows kept over all nodes. Each node gets an equal share, but at least ROWS_PER_NODE. */
@@ -41,12 +41,12 @@ export const startReading = (state: AppState, subject: LogSubject, mode: LogMode
     mode,
     sources: new Map(parts.map(({ node }) => [node, { state: 'opening' }])),
     buffer: EMPTY_LOG,
-    held: undefined,
-    foot: undefined,
-    found: undefined,
+    pausedBuffer: undefined,
+    bottomSeq: undefined,
+    matchSeq: undefined,
     priority: previous?.priority ?? EVERY_PRIORITY,
     search: previous?.search ?? { text: '', typing: false },
-    onlyFound: previous?.onlyFound ?? false,
+    onlyMatches: previous?.onlyMatches ?? false,
     wrap: previous?.wrap ?? false,
   };
   return {
@@ -56,11 +56,11 @@ export const startReading = (state: AppState, subject: LogSubject, mode: LogMode
 };
 
 /** Opens the log of the selected row on top of the current view. */
-export const openLogs = (state: AppState, subject: LogSubject): Change =>
+export const openLogs = (state: AppState, subject: LogSubject): StateChange =>
   topFrame(state.ui).view === 'logs'
     ? state
     : startReading(
-        push(state, frameOf('logs', `logs:${subject.title}`)),
+        pushView(state, frameOf('logs', `logs:${subject.title}`)),
         subject,
         subject.isOfRun ? 'run' : 'boot',
       );
@@ -77,7 +77,7 @@ export const searchNodes = (state: AppState, text: string): Outcome => {
   // A level that was chosen for another log would hide matches.
   const searchSettings = {
     search: { text, typing: text === '' },
-    onlyFound: false,
+    onlyMatches: false,
     priority: EVERY_PRIORITY,
   };
   return { ...outcome, state: withLogs(outcome.state, searchSettings) };
@@ -91,15 +91,15 @@ export const closeLogs = (outcome: Outcome): Outcome => {
 };
 
 /** Restores a previous logs view: it continues, or is read anew if it was closed in the meantime. */
-export const reopenLogs = (state: AppState, previous: LogsState): Change => {
-  const { search, onlyFound, found } = previous;
+export const reopenLogs = (state: AppState, previous: LogsState): StateChange => {
+  const { search, onlyMatches, matchSeq } = previous;
   return state.logs === undefined
     ? startReading({ ...state, logs: previous }, previous.subject, previous.mode)
-    : withLogs(state, { search, onlyFound, found });
+    : withLogs(state, { search, onlyMatches, matchSeq });
 };
 
 /** Adds received lines. Lines for a log that is no longer open are dropped. */
-export const takeBatches = (state: AppState, { session, batches, sources }: LogBatches): AppState => {
+export const addLogBatches = (state: AppState, { session, batches, sources }: LogBatches): AppState => {
   const { logs } = state;
   if (logs === undefined || logs.session !== session) return state;
   const rowsPerNode = Math.floor(MAX_ROWS / Math.max(1, logs.sources.size));
@@ -112,7 +112,9 @@ export const takeBatches = (state: AppState, { session, batches, sources }: LogB
   const received = withLogs(state, {
     buffer,
     // A search cannot be paused: the matches of a slow node must not stay hidden.
-    ...(['search', 'earlier'].includes(logs.mode) && logs.held !== undefined ? { held: buffer } : {}),
+    ...(['search', 'earlier'].includes(logs.mode) && logs.pausedBuffer !== undefined
+      ? { pausedBuffer: buffer }
+      : {}),
     ...(sources.size === 0 ? {} : { sources: new Map([...logs.sources, ...sources]) }),
   });
   return logs.mode === 'earlier' ? scrollToTime(received, logs.subject.aroundMs ?? 0) : received;
@@ -122,36 +124,41 @@ export const takeBatches = (state: AppState, { session, batches, sources }: LogB
 const pageRows = ({ ui }: AppState): number => Math.max(1, ui.pageLines > 0 ? ui.pageLines : ui.bodyRows - 1);
 
 /** Stops following, and places the view so that its lower edge is after row number `bottomIndex`. */
-const pauseAt = (state: AppState, logs: LogsState, bottomIndex: number, matchSeq = logs.found): AppState => {
+const pauseAt = (
+  state: AppState,
+  logs: LogsState,
+  bottomIndex: number,
+  matchSeq = logs.matchSeq,
+): AppState => {
   const rows = logRows(logs);
   const index = Math.min(Math.max(bottomIndex, Math.min(rows.length, pageRows(state))), rows.length);
   return withLogs(state, {
-    held: logs.held ?? logs.buffer,
-    foot: rows[index - 1]?.seq,
-    found: matchSeq,
+    pausedBuffer: logs.pausedBuffer ?? logs.buffer,
+    bottomSeq: rows[index - 1]?.seq,
+    matchSeq,
   });
 };
 
 const follow = (state: AppState): AppState =>
-  withLogs(state, { held: undefined, foot: undefined, found: undefined });
+  withLogs(state, { pausedBuffer: undefined, bottomSeq: undefined, matchSeq: undefined });
 
 /** Scrolls by a number of lines; `Infinity` goes to the end and follows new lines. */
 export const scrollLogs = (state: AppState, lineCount: number): AppState => {
   const { logs } = state;
   if (logs === undefined) return state;
   if (lineCount === Number.POSITIVE_INFINITY) return follow(state);
-  const bottomIndex = footIndex(logs);
-  if (lineCount > 0 && (logs.foot === undefined || bottomIndex >= logRows(logs).length)) return state;
+  const bottomIndex = bottomRowIndex(logs);
+  if (lineCount > 0 && (logs.bottomSeq === undefined || bottomIndex >= logRows(logs).length)) return state;
   return pauseAt(state, logs, bottomIndex + lineCount);
 };
 
 /** Goes to the next match, counted from the last match or from the lower edge of the view. */
-export const findMatch = (state: AppState, direction: 1 | -1): Change => {
+export const findMatch = (state: AppState, direction: 1 | -1): StateChange => {
   const { logs } = state;
   if (logs === undefined || logs.search.text === '') return state;
   const rows = logRows(logs);
-  const bottomIndex = footIndex(logs);
-  const currentMatchIndex = rows.findIndex(({ seq }) => seq === logs.found);
+  const bottomIndex = bottomRowIndex(logs);
+  const currentMatchIndex = rows.findIndex(({ seq }) => seq === logs.matchSeq);
   const indexAtEdge = direction < 0 ? bottomIndex - 1 : bottomIndex;
   const index = findRow(
     rows,
@@ -182,7 +189,7 @@ const scrollToTime = (state: AppState, atMs: number): AppState => {
 };
 
 /** Goes to the last moment with this time of day. The journals are read again if the lines of a node begin later. */
-const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs: number): Change => {
+const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs: number): StateChange => {
   const { nowMs, timeZone } = state;
   const aroundMs = lastTimeOfDay(ofDayMs, { fromMs: 0, toMs: nowMs }, timeZone) ?? nowMs;
   const journalRows = buffer.rows.filter((row) => row.kind === 'line' && row.line.file === undefined);
@@ -197,20 +204,20 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
 };
 
 export const toggleFollow = (state: AppState, logs: LogsState): AppState =>
-  logs.held === undefined ? pauseAt(state, logs, footIndex(logs)) : follow(state);
+  logs.pausedBuffer === undefined ? pauseAt(state, logs, bottomRowIndex(logs)) : follow(state);
 
 /** Ends the input of the search, and goes to the last match. The text "@03:10" goes to that time instead. */
-export const keepSearch = (state: AppState, logs: LogsState): Change => {
+export const submitSearch = (state: AppState, logs: LogsState): StateChange => {
   const { text } = logs.search;
   const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
   const submitted = withLogs(state, { search: { text: ofDayMs === undefined ? text : '', typing: false } });
   if (ofDayMs !== undefined && logs.subject.text !== '') return goToTime(submitted, logs, ofDayMs);
   if (logs.mode === 'search') return searchNodes(state, text);
-  return parseSearch(text).finder ? findMatch(submitted, -1) : withLogs(submitted, { onlyFound: false });
+  return parseSearch(text).finder ? findMatch(submitted, -1) : withLogs(submitted, { onlyMatches: false });
 };
 
 /** Clears the search. A search of all journals that has no text yet is closed. */
-export const dropSearch = (state: AppState, { subject }: LogsState): AppState =>
+export const clearLogSearch = (state: AppState, { subject }: LogsState): AppState =>
   subject.text === ''
     ? withUi(state, { stack: withoutTop(state.ui) })
-    : withLogs(state, { search: { text: '', typing: false }, onlyFound: false, found: undefined });
+    : withLogs(state, { search: { text: '', typing: false }, onlyMatches: false, matchSeq: undefined });

@@ -1,7 +1,7 @@
 /** Defines the state of the logs view: what it reads, what it shows, and its scroll position. */
-import { inOrder } from '../../logs/buffer.ts';
+import { compareLogRows } from '../../logs/buffer.ts';
 import { filterRows } from '../../logs/filter-rows.ts';
-import type { LogBuffer, LogMode, LogPart, LogRow, LogSource } from '../../logs/model.ts';
+import type { LogBuffer, LogMode, LogPart, LogRow, LogSource } from '../../logs/log-types.ts';
 import type { NodeName } from '../../model/inventory.ts';
 
 export type LogSubject = {
@@ -9,7 +9,7 @@ export type LogSubject = {
   readonly title: string;
   readonly parts: readonly LogPart[];
   /** Nodes that are not read; `why` gives the reason. */
-  readonly without: readonly NodeName[];
+  readonly skippedNodes: readonly NodeName[];
   readonly why: string;
   /** The log consists of an action's runs, which do not change with later facts. */
   readonly isOfRun: boolean;
@@ -27,43 +27,44 @@ export type LogsState = {
   /** All received lines; it also grows while the view is paused. */
   readonly buffer: LogBuffer;
   /** Set while the view is paused: the lines that it shows. */
-  readonly held: LogBuffer | undefined;
+  readonly pausedBuffer: LogBuffer | undefined;
   /** While paused: the `seq` of the last visible row. */
-  readonly foot: number | undefined;
+  readonly bottomSeq: number | undefined;
   /** The `seq` of the row of the current match. */
-  readonly found: number | undefined;
+  readonly matchSeq: number | undefined;
   /** The least severe priority that is shown. */
   readonly priority: number;
   readonly search: { readonly text: string; readonly typing: boolean };
   /** Show only lines that match the search. */
-  readonly onlyFound: boolean;
+  readonly onlyMatches: boolean;
   readonly wrap: boolean;
 };
 
-const unfilteredRows = ({ held, buffer }: LogsState): readonly LogRow[] => (held ?? buffer).rows;
+const unfilteredRows = ({ pausedBuffer, buffer }: LogsState): readonly LogRow[] =>
+  (pausedBuffer ?? buffer).rows;
 
 /** The rows that pass the level and the search. */
 export const logRows = (logs: LogsState): readonly LogRow[] =>
   filterRows(unfilteredRows(logs), {
     priority: logs.priority,
     search: logs.search.text,
-    isOnly: logs.onlyFound,
+    isOnly: logs.onlyMatches,
   });
 
 /** Number of `logRows` up to the lower edge of the view, including the last visible one. */
-export const footIndex = (logs: LogsState): number => {
+export const bottomRowIndex = (logs: LogsState): number => {
   const rows = logRows(logs);
-  if (logs.foot === undefined) return rows.length;
-  const bottomRow = unfilteredRows(logs).find(({ seq }) => seq === logs.foot);
+  if (logs.bottomSeq === undefined) return rows.length;
+  const bottomRow = unfilteredRows(logs).find(({ seq }) => seq === logs.bottomSeq);
   return bottomRow === undefined
     ? rows.length
-    : rows.findLastIndex((row) => inOrder(row, bottomRow) <= 0) + 1;
+    : rows.findLastIndex((row) => compareLogRows(row, bottomRow) <= 0) + 1;
 };
 
 /** Number of lines received since the view was paused. */
-export const newSince = ({ held, buffer }: LogsState): number => {
-  if (held === undefined) return 0;
+export const linesSincePause = ({ pausedBuffer, buffer }: LogsState): number => {
+  if (pausedBuffer === undefined) return 0;
   const receivedCount = ({ tallies }: LogBuffer): number =>
-    [...tallies.values()].reduce((sum, tally) => sum + tally.came, 0);
-  return receivedCount(buffer) - receivedCount(held);
+    [...tallies.values()].reduce((sum, tally) => sum + tally.accepted, 0);
+  return receivedCount(buffer) - receivedCount(pausedBuffer);
 };

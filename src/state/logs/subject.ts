@@ -3,19 +3,19 @@
  * is one node's share of that, and a run is one invocation of a systemd unit. Pure.
  */
 
-import type { LogPart } from '../../logs/model.ts';
+import type { LogPart } from '../../logs/log-types.ts';
 import type { Action } from '../../model/action.ts';
-import { targetPhrase, targetWord, unitLabel } from '../../model/actions/action-name.ts';
+import { targetPhrase, targetShortName, unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import { refOf } from '../../model/resource-ref.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
-import { unitsThere } from '../../model/topology/service-units.ts';
+import { expandUnitPatterns } from '../../model/topology/service-units.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import { unitsOfTarget } from '../../model/topology/targets.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { realNames } from '../../model/unit.ts';
+import { resolveUnitAliases } from '../../model/unit-state.ts';
 import { selectedAction, selectedSubject, selectedUnit } from '../rows.ts';
-import { type AppState, shown } from '../state.ts';
+import { type AppState, displayedData } from '../state.ts';
 import { targetsBelow } from '../subjects.ts';
 import type { LogSubject } from './state.ts';
 
@@ -36,7 +36,7 @@ export const runsOf = (
 const isHealthy = (state: AppState, node: NodeName, units: readonly UnitName[]): boolean =>
   units.every((unit) => {
     const service = serviceAt(state, node, unit)?.name;
-    const instance = service && shown(state).cluster.instances.get(`${service}@${node}`);
+    const instance = service && displayedData(state).cluster.instances.get(`${service}@${node}`);
     return !instance || instance.verdict === 'ok';
   });
 
@@ -50,8 +50,11 @@ const buildSubject = (
   const parts: readonly LogPart[] = nodes
     .filter(({ ssh }) => ssh !== undefined)
     .map((node) => {
-      const snapshot = shown(state).facts.units.get(node.name);
-      return { node: node.name, units: realNames(snapshot, unitsThere(unitsOf(node), snapshot)) };
+      const snapshot = displayedData(state).facts.units.get(node.name);
+      return {
+        node: node.name,
+        units: resolveUnitAliases(snapshot, expandUnitPatterns(unitsOf(node), snapshot)),
+      };
     })
     .filter(({ units }) => units.length > 0);
   const isTooMany = parts.length > NODES_MAX;
@@ -66,7 +69,7 @@ const buildSubject = (
   return {
     title,
     parts: parts.filter(({ node }) => nodesToRead.has(node)),
-    without: skippedNodes,
+    skippedNodes,
     why,
     isOfRun: false,
   };
@@ -78,7 +81,7 @@ export const searchSubject = ({ inventory: { nodes } }: AppState, text: string):
   parts: nodes.flatMap(({ name, ssh }) =>
     ssh === undefined || text === '' ? [] : [{ node: name, units: [] }],
   ),
-  without: nodes.filter(({ ssh }) => ssh === undefined).map(({ name }) => name),
+  skippedNodes: nodes.filter(({ ssh }) => ssh === undefined).map(({ name }) => name),
   why: 'no ssh',
   isOfRun: false,
   text,
@@ -117,7 +120,7 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
   const subject = rowSubject(state);
   if (subject === undefined) return 'choose a service, a step or a node first';
   if (subject.parts.length > 0) return subject;
-  const [node] = subject.without;
+  const [node] = subject.skippedNodes;
   return node === undefined ? 'it runs on no node' : `no ssh to ${node}: its log is not seen from here`;
 };
 
@@ -130,11 +133,11 @@ const rowSubject = (state: AppState): LogSubject | undefined => {
     const nodes = inventory.nodes.filter(({ name }) => row.nodes.includes(name));
     return buildSubject(state, unitLabel(row.listed.unit), nodes, () => [row.listed.unit]);
   }
-  const ref = refOf(selectedSubject(state));
+  const ref = parseResourceRef(selectedSubject(state));
   const targets = targetsBelow(state, ref);
   const [first] = targets;
   if (first === undefined) return undefined;
   const nodes = inventory.nodes.filter(({ name }) => targets.some(({ node }) => node === name));
-  const title = first === ref ? targetPhrase(first) : targetWord(first);
+  const title = first === ref ? targetPhrase(first) : targetShortName(first);
   return buildSubject(state, title, nodes, () => unitsOfTarget(state, first));
 };

@@ -8,10 +8,10 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong, instancesOf } from '../../model/lookup.ts';
 import type { ResourceRef } from '../../model/resource-ref.ts';
-import { refOf } from '../../model/resource-ref.ts';
-import { plural } from '../../model/text/durations.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { SYSTEM_LEVEL } from '../../model/topology.ts';
-import { oncePerState, shownCluster } from '../derived.ts';
+import { displayedCluster, oncePerState } from '../derived.ts';
 import { markedTargets } from '../resolve-target.ts';
 import { selectedGroup, selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
@@ -57,9 +57,9 @@ const nameOf = (ref: ResourceRef): string => {
 
 /** The scope of one row, or of its page. */
 const scopeOf = (state: AppState, subject: ResourceId | undefined): PaneScope => {
-  const ref = refOf(subject);
+  const ref = parseResourceRef(subject);
   if (ref === undefined) return { name: '', instances: [], wholeNodes: [] };
-  const instances = problemsFirst(instancesBelow(shownCluster(state), ref));
+  const instances = problemsFirst(instancesBelow(displayedCluster(state), ref));
   return { name: nameOf(ref), subject, instances, wholeNodes: ref.kind === 'node' ? [ref.node] : [] };
 };
 
@@ -69,7 +69,7 @@ export const nodesIn = (instances: readonly InstanceState[]): readonly NodeName[
 
 /** The scope of the pane, or of the open page. A group of nodes with one problem has the details of its first node. */
 export const paneScopeOf = oncePerState((state): PaneScope => {
-  const cluster = shownCluster(state);
+  const cluster = displayedCluster(state);
   const marked = problemsFirst(instancesAmong(cluster, markedTargets(state)));
   if (marked.length > 0) {
     const wholeNodes = topFrame(state.ui).view === 'nodes' ? nodesIn(marked) : [];
@@ -83,6 +83,6 @@ export const paneScopeOf = oncePerState((state): PaneScope => {
   if (group === undefined) return scopeOf(state, selectedSubject(state));
   const wholeNodes = group.nodes.map(({ name }) => name);
   const instances = [...cluster.instances.values()].filter(({ node }) => wholeNodes.includes(node));
-  const subject = group.isRest ? undefined : nodeRowId(wholeNodes[0] ?? '');
+  const subject = group.isHealthy ? undefined : nodeRowId(wholeNodes[0] ?? '');
   return { name: plural(wholeNodes.length, 'node'), subject, instances, wholeNodes };
 });

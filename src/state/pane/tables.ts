@@ -6,19 +6,19 @@
 import { failedShareOf, instanceTraffic } from '../../diagnose/signals/requests.ts';
 import { groupOf } from '../../logs/error-tally.ts';
 import { templateOf } from '../../logs/new-lines.ts';
-import type { BackendServer } from '../../model/answer-schema.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
+import type { BackendServer } from '../../model/checks/response-schema.ts';
 import type { InstanceState } from '../../model/cluster.ts';
+import { groupsOf, pick } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ErrorPattern } from '../../model/log.ts';
-import { groupsOf, pick } from '../../model/pick.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
-import { serviceAt } from '../../model/topology/same-unit.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { shownCluster } from '../derived.ts';
-import { pathFigures, together } from '../figures.ts';
+import { displayedCluster } from '../derived.ts';
+import { aggregateFigures, pathFigures } from '../figures.ts';
 import type { AppState, Figures } from '../state.ts';
-import { shown } from '../state.ts';
+import { displayedData } from '../state.ts';
 import type { PaneScope } from './scope.ts';
 
 /** The requests for one path of one service. */
@@ -35,7 +35,7 @@ const failingFirst = (a: Figures, b: Figures): number => (b.errors ?? 0) - (a.er
 /** The total of each path, and its part on each node. The failing paths come first, and then the busiest. */
 export const requestRows = (state: AppState, { instances }: PaneScope) => {
   const ids = new Set(instances.map(({ id }) => id));
-  const rows = instanceTraffic(shownCluster(state))
+  const rows = instanceTraffic(displayedCluster(state))
     .filter(({ instance }) => ids.has(instance.id))
     .flatMap(({ instance: { service, node }, paths = [] }) =>
       paths.map(
@@ -55,7 +55,7 @@ export const requestRows = (state: AppState, { instances }: PaneScope) => {
       );
       const total: PathRow = {
         ...byNode[0],
-        ...together(byNode),
+        ...aggregateFigures(byNode),
         rejected,
         nodes: byNode.flatMap(({ nodes }) => nodes),
       };
@@ -77,7 +77,7 @@ const ONGOING_MS = 60_000;
 
 const patternsOf = (state: AppState, instances: readonly InstanceState[]) =>
   [...Map.groupBy(instances, ({ node }) => node)].flatMap(([node, nodeInstances]) =>
-    (shown(state).facts.logErrors.get(node)?.patterns ?? []).flatMap((pattern) => {
+    (displayedData(state).facts.logErrors.get(node)?.patterns ?? []).flatMap((pattern) => {
       const service = serviceAt(state, node, pattern.unit)?.name ?? '';
       return nodeInstances.some((instance) => instance.service === service)
         ? { ...pattern, service, node }
@@ -103,7 +103,10 @@ export const errorRows = (state: AppState, { instances }: PaneScope): readonly E
     firstMs: Math.min(...patterns.map(({ firstMs }) => firstMs)),
     lastMs: Math.max(...patterns.map(({ lastMs }) => lastMs)),
   }));
-  return sortByScores(rows, ({ lastMs, count }) => [Number(shown(state).nowMs - lastMs < ONGOING_MS), count]);
+  return sortByScores(rows, ({ lastMs, count }) => [
+    Number(displayedData(state).nowMs - lastMs < ONGOING_MS),
+    count,
+  ]);
 };
 
 export type BackendRow = BackendServer & { readonly node: NodeName; readonly reason?: string };
@@ -113,7 +116,7 @@ export const backendRows = (
   state: AppState,
   { node, unit, checks, stale }: InstanceState,
 ): readonly BackendRow[] => {
-  const { facts } = shown(state);
+  const { facts } = displayedData(state);
   if (stale) return [];
   const backends =
     facts.backends.get(node)?.find(({ invocation }) => invocation === unit?.invocation)?.backends ?? [];
@@ -127,7 +130,7 @@ export const backendRows = (
       count: 1,
     })),
   );
-  const statsPageServers = checks.flatMap(({ id }) => serversOf(facts.checks.get(id)?.last?.answer));
+  const statsPageServers = checks.flatMap(({ id }) => serversOf(facts.checks.get(id)?.last?.response));
   if (statsPageServers.length === 0) return loggedServers;
   const reasonOf = ({ backend, name }: BackendServer) =>
     loggedServers.find((server) => server.backend === backend && server.name === name)?.reason;

@@ -4,10 +4,10 @@
  */
 
 import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp } from '../../model/lookup.ts';
-import { hasProcesses, isUp } from '../../model/unit.ts';
+import { isSshUp } from '../../model/lookup.ts';
+import { hasProcesses, isUp } from '../../model/unit-state.ts';
 import { oncePerState } from '../derived.ts';
-import { withTop } from '../outcome.ts';
+import { withTopView } from '../outcome.ts';
 import type { AppState, Figures, PaneTab, ResourceId } from '../state.ts';
 import { topFrame } from '../state.ts';
 import { nodeRowId, nodesOfOpenPage } from '../subjects.ts';
@@ -37,7 +37,7 @@ const hasGraphs = (state: AppState, scope: PaneScope): boolean => {
 const processNodes = (state: AppState, { instances, wholeNodes }: PaneScope): readonly NodeName[] => {
   const nodes =
     wholeNodes.length > 0 ? wholeNodes : nodesIn(instances.filter(({ unit }) => unit && hasProcesses(unit)));
-  return state.mode.source === 'past' ? [] : nodes.filter((node) => isLinkUp(state, node));
+  return state.mode.source === 'past' ? [] : nodes.filter((node) => isSshUp(state, node));
 };
 
 const hasVersions = (state: AppState, { instances, wholeNodes }: PaneScope): boolean =>
@@ -83,7 +83,7 @@ export const openTabOf = (state: AppState): PaneTab | undefined => {
 /** Opens the next tab, and after the last one the first. */
 export const openNextTab = (state: AppState): AppState => {
   const tabs = paneTabsOf(state);
-  return withTop(state, { tab: tabs[tabs.indexOf(openTabOf(state) ?? 'log') + 1] ?? tabs[0] });
+  return withTopView(state, { tab: tabs[tabs.indexOf(openTabOf(state) ?? 'log') + 1] ?? tabs[0] });
 };
 
 /** The nodes whose processes the open page or the pane lists. */

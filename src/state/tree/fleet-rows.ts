@@ -1,6 +1,6 @@
 /** Lists the nodes of a large cluster that are not healthy, each with what is wrong there. Pure. */
 
-import { FAULT_KINDS, type Fleet, NODE_FAULT_KINDS } from '../../diagnose/fleet/model.ts';
+import { FAULT_KINDS, type Fleet, NODE_FAULT_KINDS } from '../../diagnose/fleet/fleet-types.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -12,7 +12,7 @@ export type FleetRow = {
   readonly group: string;
   readonly verdict: Verdict;
   /** "FlashDNS is stopped, IAM failed". */
-  readonly words: string;
+  readonly message: string;
 };
 
 /** Returns a row for each node that a fault names. Faults of whole nodes come first. */
@@ -22,7 +22,7 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
   for (const { node, group, kind } of nodeFaults) {
     if (node === undefined) continue;
     const { verdict, one } = NODE_FAULT_KINDS[kind];
-    rows.set(node, { node, group, verdict, words: one });
+    rows.set(node, { node, group, verdict, message: one });
   }
   for (const [node, serviceFaults] of Map.groupBy(faults, (fault) => fault.node)) {
     // A fault of the node itself replaces the faults of its services, which are then only unknown.
@@ -32,7 +32,7 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
       .join(', ');
     rows.set(node, {
       node,
-      words: text,
+      message: text,
       group: serviceFaults[0]?.group ?? '',
       verdict: worst(serviceFaults.map(({ kind }) => FAULT_KINDS[kind].verdict)),
     });
@@ -46,9 +46,11 @@ const NODE_NAME = /^[A-Za-z\d][\w.:-]*$/u;
 export const filteredRows = (rows: readonly FleetRow[], filterText: string): readonly FleetRow[] => {
   const matches = filterOf(filterText);
   if (matches === undefined) return rows;
-  const matchingRows = rows.filter(({ node, group, words }) => matches(`${node} ${group} ${words}`, [group]));
+  const matchingRows = rows.filter(({ node, group, message }) =>
+    matches(`${node} ${group} ${message}`, [group]),
+  );
   const node = filterText.trim();
   return matchingRows.length > 0 || !NODE_NAME.test(node)
     ? matchingRows
-    : [{ node, group: '', verdict: 'unknown', words: 'has no known fault, if there is such a node' }];
+    : [{ node, group: '', verdict: 'unknown', message: 'has no known fault, if there is such a node' }];
 };

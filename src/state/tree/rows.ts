@@ -27,7 +27,7 @@ import {
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { type Service, type Step, SYSTEM_LEVEL } from '../../model/topology.ts';
 import type { Topology } from '../../model/topology-schema.ts';
-import { isRemoved } from '../../model/unit.ts';
+import { isRemoved } from '../../model/unit-state.ts';
 import { type Filter, filterOf } from './filter.ts';
 
 /** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, nothing, `┬─` or `──`. */
@@ -107,7 +107,7 @@ const instanceRows = ({ service, visibleInstances }: FilteredService): InstanceR
 /** The first broken instances of a folded service. The one under the cursor stays when it recovers. */
 const brokenInstanceRows = (
   candidate: FilteredService,
-  { cluster, kept }: Layout,
+  { cluster, cursorId }: Layout,
 ): readonly InstanceRow[] => {
   const isBroken = (instance: InstanceState): boolean =>
     candidate.instances.length > 1 &&
@@ -116,7 +116,7 @@ const brokenInstanceRows = (
     cluster.causes.some((cause) => hasSubject(cause, instanceSubject(instance)));
   const broken = candidate.visibleInstances.filter(isBroken).slice(0, NODE_ROWS_MAX);
   const visibleInstances = candidate.visibleInstances.filter(
-    (instance) => broken.includes(instance) || `instance:${instance.id}` === kept,
+    (instance) => broken.includes(instance) || `instance:${instance.id}` === cursorId,
   );
   return instanceRows({ ...candidate, visibleInstances }).map((row) => ({ ...row, isAutomatic: true }));
 };
@@ -160,10 +160,13 @@ const serviceBranch = (
 const dependencyBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] => {
   const byName = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
   const nest = (nodes: readonly DependencyNode[], hasParent: boolean): readonly Branch[] =>
-    nodes.flatMap(({ service, also, edge, children }) => {
+    nodes.flatMap(({ service, otherDependencies, edge, children }) => {
       const candidate = byName.get(service);
       if (candidate === undefined) return nest(children, false);
-      const branch = serviceBranch(candidate, layout, { also, edge: hasParent ? edge : undefined });
+      const branch = serviceBranch(candidate, layout, {
+        also: otherDependencies,
+        edge: hasParent ? edge : undefined,
+      });
       return { ...branch, children: [...branch.children, ...nest(children, true)] };
     });
   return nest(dependencyForest(layout.cluster.topology), false);
@@ -196,11 +199,11 @@ export type TreeInput = {
   /** Numbers of folded levels; levels start unfolded. */
   readonly foldedLevels?: ReadonlySet<number>;
   /** The id of the row under the cursor. A node or a step stays when it recovers, or keys would act on a neighbour. */
-  readonly kept?: string;
+  readonly cursorId?: string;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
   /** Further text by which the filter finds an instance. */
-  readonly remarkOn?: (instance: InstanceState) => string;
+  readonly extraSearchText?: (instance: InstanceState) => string;
 };
 
 const serviceText = (service: Service, state: ServiceState): string =>
@@ -240,7 +243,7 @@ const candidateOf = (
     : instances.filter(
         (instance) =>
           matches(
-            `${instanceText(service, instance)} ${input.remarkOn?.(instance) ?? ''}`,
+            `${instanceText(service, instance)} ${input.extraSearchText?.(instance) ?? ''}`,
             tagsOf.get(instance.node),
           ) ||
           listensOn(input.cluster, service, instance, Number(input.filter.replace(':', ''))) ||
@@ -292,7 +295,7 @@ const namedCauses = ({ causes, warnings, headline }: Cluster): readonly Finding[
 ];
 
 /** Returns rows for nodes that are at fault or have a failed unwatched unit, as no service row leads to their page. */
-const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
+const nodeRows = ({ cluster, filter, cursorId }: TreeInput): TreeRow[] => {
   if (filter !== '') return [];
   const nodes = [...cluster.nodes.values()];
   const faultyNodes = [
@@ -302,7 +305,7 @@ const nodeRows = ({ cluster, filter, kept }: TreeInput): TreeRow[] => {
     nodes.flatMap(({ name, failedUnits }) => (cluster.verdict === 'ok' && failedUnits?.length ? name : [])),
   ].flatMap((names) => names.slice(0, NODE_ROWS_MAX));
   return nodes
-    .filter(({ name }) => faultyNodes.includes(name) || `node:${name}` === kept)
+    .filter(({ name }) => faultyNodes.includes(name) || `node:${name}` === cursorId)
     .map((node) => ({ kind: 'node', id: `node:${node.name}`, ...PLAIN_ROOT, node }));
 };
 
@@ -315,7 +318,7 @@ const stepRow = (step: Step, node: NodeName, problems: readonly StepState[]): St
 };
 
 /** Returns rows for steps that are a cause or wait for one. A step that only stopped with its service gets none. */
-const problemStepRows = ({ cluster, filter, kept: cursorId, unfolded, mode }: TreeInput): StepRow[] => {
+const problemStepRows = ({ cluster, filter, cursorId, unfolded, mode }: TreeInput): StepRow[] => {
   // A step below an unfolded service has its row there, and must not move when the cursor reaches it.
   const selectedStepName = /^step:([^@]*)/u.exec(cursorId ?? '')?.[1] ?? '';
   const service = stepByName(cluster.topology, selectedStepName)?.service;
@@ -341,9 +344,9 @@ const problemStepRows = ({ cluster, filter, kept: cursorId, unfolded, mode }: Tr
 
 /** Whether a level has no name that a person has given it. Older recordings have generated titles for such levels. */
 export const isUnnamedLevel = (
-  { isFound }: Topology,
+  { isDiscovered }: Topology,
   { number, title }: Pick<LevelState, 'number' | 'title'>,
-): boolean => number !== SYSTEM_LEVEL && (title === '' || isFound === true);
+): boolean => number !== SYSTEM_LEVEL && (title === '' || isDiscovered === true);
 
 /** Removes the headings of unnamed levels. The guide line of such a level begins at its first service instead. */
 const withoutUnnamedHeadings = (rows: readonly TreeRow[], topology: Topology): readonly TreeRow[] => {
@@ -397,7 +400,7 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
 };
 
 /** A place that the selection can jump to; `isCause`: a root cause is there. */
-export type Position = {
+export type JumpTarget = {
   readonly id: string;
   readonly verdict: Verdict | undefined;
   readonly isCause?: boolean;
@@ -407,7 +410,10 @@ export type Position = {
  * The next of `places` after `fromId` that has a root cause, wrapping around at the end. If there is none: the next
  * that is down, late or degraded, then the next that is blocked or unknown. Undefined when all are healthy or starting.
  */
-export const nextPlace = (places: readonly Position[], fromId: string | undefined): string | undefined => {
+export const nextJumpTarget = (
+  places: readonly JumpTarget[],
+  fromId: string | undefined,
+): string | undefined => {
   const index = places.findIndex((place) => place.id === fromId);
   const searchOrder = [...places.slice(index + 1), ...places.slice(0, index + 1)];
   const nextWithVerdict = (...verdicts: readonly (Verdict | undefined)[]) =>
@@ -425,14 +431,14 @@ const isCauseRow = (row: TreeRow, causes: readonly Finding[]): boolean =>
     return cause.subjects.some((subject) => row.id === `${subject.kind}:${subjectName(subject)}`);
   });
 
-/** `nextPlace` among the rows of the home view, with the causes that the header names. */
+/** `nextJumpTarget` among the rows of the home view, with the causes that the header names. */
 export const nextProblem = (
   rows: readonly TreeRow[],
   fromId: string | undefined,
   cluster?: Cluster,
 ): string | undefined => {
   const causes = cluster === undefined ? [] : namedCauses(cluster);
-  return nextPlace(
+  return nextJumpTarget(
     rows.map((row) =>
       row.kind === 'instance' && row.isAutomatic
         ? { id: row.id, verdict: undefined }

@@ -11,15 +11,15 @@ import { singleActionOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutStep, StepRole } from '../../model/rollout.ts';
 import { formatClock, formatProgress } from '../../model/text/durations.ts';
 import { selectedRollout } from '../../state/rows.ts';
-import { type AppState, shown } from '../../state/state.ts';
-import { logTone } from '../log-words.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
+import { logTone } from '../log-format.ts';
 import { Row } from '../parts/boxes.tsx';
 import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Field, Page, Section } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { actionTone, actionVerdict } from '../verdict-words.ts';
-import { summarize } from './action-list.ts';
+import { actionTone, actionVerdict } from '../verdict-labels.ts';
+import { summarizeRollout } from './rollout-summary.ts';
 
 const LOG_LINES = 8;
 
@@ -32,7 +32,7 @@ const timesText = ({ timeZone }: AppState, { startedAtMs, endedAtMs }: Action | 
 /** The last log lines of an action's runs, newest last. */
 const RunLog = ({ action }: { readonly action: Action }) => {
   const state = useAppState();
-  const lines = runLog(shown(state).facts, action.plan.target.node, action.runs ?? new Map());
+  const lines = runLog(displayedData(state).facts, action.plan.target.node, action.runs ?? new Map());
   if (lines.length === 0) return null;
   return (
     <Section title="Log">
@@ -58,7 +58,7 @@ const ActionDetails = ({ action }: { readonly action: Action }) => {
           {command}
         </Field>
       ))}
-      <Field label="affected">{action.plan.takesAlong.map(unitLabel).join(', ')}</Field>
+      <Field label="affected">{action.plan.propagatesTo.map(unitLabel).join(', ')}</Field>
       <Field label="also started">{action.plan.starts.map(unitLabel).join(', ')}</Field>
       <Field label={isUnsent ? 'requested' : 'sent'}>{timesText(state, action)}</Field>
       <Field label="by">{action.from}</Field>
@@ -83,7 +83,7 @@ type RolloutProps = { readonly rollout: Rollout };
 
 const stepSummary = (action: Action | undefined): string => {
   if (action === undefined) return 'starting';
-  return action.phase === 'running' ? 'command running' : action.words;
+  return action.phase === 'running' ? 'command running' : action.message;
 };
 
 const StepState = ({ step }: { readonly step: RolloutStep }) => {
@@ -140,7 +140,7 @@ export const ActionPage = () => {
   const state = useAppState();
   const rollout = selectedRollout(state);
   if (rollout === undefined) return <Label tone="faint"> This action is not known at this time.</Label>;
-  const { verdict, name, progress, words, tone, endedAtMs } = summarize(rollout, state.nowMs);
+  const { verdict, name, progress, message, tone, endedAtMs } = summarizeRollout(rollout, state.nowMs);
   const action = singleActionOf(rollout);
   const title = (
     <Row gap={1} flexShrink={1}>
@@ -152,7 +152,7 @@ export const ActionPage = () => {
   return (
     <Page title={title}>
       <Field label={endedAtMs === undefined ? 'now' : 'outcome'} tone={tone}>
-        {words}
+        {message}
       </Field>
       {action ? <ActionDetails action={action} /> : <RolloutDetails rollout={rollout} />}
     </Page>

@@ -1,20 +1,20 @@
 /** The page behind a healthy verdict: what cannot be seen, the notes, and what has been checked. */
 
-import { requestsText } from '../../diagnose/signals/entry-points.ts';
+import { entryPointsText } from '../../diagnose/signals/entry-points.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { plural } from '../../model/text/durations.ts';
-import { blindSpotListOf, shownCluster } from '../../state/derived.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { blindSpotListOf, displayedCluster } from '../../state/derived.ts';
 import { Note } from '../detail/fields.tsx';
 import { quietNotesOf } from '../frame/summary.ts';
 import { Stack } from '../parts/boxes.tsx';
 import { Field, Page, Section } from '../parts/page.tsx';
 import { Label } from '../parts/text.tsx';
 import { Quorums } from '../quorums.tsx';
-import { certificateText, proofText, requestsProofText } from './evidence.ts';
+import { certificateText, healthEvidenceText, requestEvidenceText } from './evidence.ts';
 
 export const BlindSpotsView = () => {
   const state = useAppState();
-  const cluster = shownCluster(state);
+  const cluster = displayedCluster(state);
   const spots = blindSpotListOf(state);
   const notes = quietNotesOf(state);
   return (
@@ -41,11 +41,11 @@ export const BlindSpotsView = () => {
         </Section>
       )}
       <Section title="What has been checked">
-        <Note>{proofText(state)}</Note>
+        <Note>{healthEvidenceText(state)}</Note>
 
         <Quorums paddingLeft={1} />
-        <Note>{requestsText(cluster)}</Note>
-        <Note>{requestsProofText(state)}</Note>
+        <Note>{entryPointsText(cluster)}</Note>
+        <Note>{requestEvidenceText(state)}</Note>
         <Note>{certificateText(state)}</Note>
       </Section>
     </Page>

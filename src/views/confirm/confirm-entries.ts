@@ -4,38 +4,39 @@
  */
 
 import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
-import { untriedFiles } from '../../act/plan/hazards.ts';
+import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
 import { retryWarning } from '../../act/plan/retries.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { saferThan, saferThanAll } from '../../diagnose/steps/alternatives.ts';
+import { saferActionText, saferRolloutText } from '../../diagnose/steps/alternatives.ts';
 import { skippedText, startLimitWarning, startWarning } from '../../diagnose/steps/start-warnings.ts';
 import { combinedImpact } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
-import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
-import { isAdHoc, OUTPUT_MAX_KIB, type OwnCommand } from '../../model/actions/own-command.ts';
-import { rightsDoubt } from '../../model/actions/permissions.ts';
+import { actionName, pendingJobText, unitLabel } from '../../model/actions/action-name.ts';
+import { type CustomCommand, isAdHoc, OUTPUT_MAX_KIB } from '../../model/actions/custom-command.ts';
+import { polkitWarning } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName, unitsOf } from '../../model/topology/service-units.ts';
-import { hitStartLimit } from '../../model/unit.ts';
+import { hitStartLimit } from '../../model/unit-state.ts';
 import { bootOf } from '../../state/boot.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
-import { bootTone } from '../first-boot/boot-words.ts';
-import { alongEntries } from './confirm-along.ts';
-import { commandEntries, type Detail, type Entry, listed, plainWhen } from './entry.ts';
+import { bootTone } from '../first-boot/boot-labels.ts';
+import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { propagationEntries } from './propagation-entries.ts';
 import { leftOutEntries, orderEntries, paceEntries } from './rollout-entries.ts';
 
-type PlanDialog = Pick<ActionDialog, 'plan' | 'chosen' | 'recent' | 'update'>;
+type PlanDialog = Pick<ActionDialog, 'plan' | 'targetNote' | 'recent' | 'update'>;
 
 /** A service with more units than this gives only their number, because the names would fill a small screen. */
 const UNITS_NAMED_MAX = 3;
@@ -51,21 +52,21 @@ const votesText = ({ now, during, after }: QuorumForecast): string =>
     ...(after === now && during === now ? [] : [`${after} ${after > now ? 'if this helps' : 'afterwards'}`]),
   ]);
 
-const outlookOf = ({ needed, now, after, breaks, doubt }: QuorumForecast): string => {
-  if (doubt !== undefined && !breaks) return 'NOT SURE';
+const outlookOf = ({ needed, now, after, breaks, uncertainty }: QuorumForecast): string => {
+  if (uncertainty !== undefined && !breaks) return 'NOT SURE';
   if (now < needed) return after >= needed ? 'regained' : 'already lost';
   return breaks ? 'LOST' : 'holds';
 };
 
 /** "holds for chainfire: 3 votes now, 2 during the action and 3 afterwards; 2 needed". */
 export const forecastEntry = (forecast: QuorumForecast, names = forecast.service): Omit<Entry, 'label'> => {
-  const { needed, now, during, breaks, doubt, away = [] } = forecast;
-  const isUnsure = doubt !== undefined && !breaks;
+  const { needed, now, during, breaks, uncertainty, away = [] } = forecast;
+  const isUnsure = uncertainty !== undefined && !breaks;
   const parts = [
     `${outlookOf(forecast)} for ${names}: ${votesText(forecast)}`,
     `${needed} needed`,
     away.length > 0 && `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`,
-    isUnsure && doubt,
+    isUnsure && uncertainty,
   ];
   return {
     text: parts.filter(Boolean).join('; '),
@@ -88,8 +89,8 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
       const boot = bootOf(state).nodes.find((one) => one.node === target.node);
       const entry = boot?.entries.find((one) => one.unit === plan.unit);
       if (entry === undefined) return { parts: ['unknown'], tone: 'unknown' };
-      const omitsState = entry.detail !== entry.words || entry.state === 'left-behind';
-      return { parts: [omitsState ? '' : entry.state, entry.words], tone: bootTone(entry.state) };
+      const omitsState = entry.detail !== entry.message || entry.state === 'left-behind';
+      return { parts: [omitsState ? '' : entry.state, entry.message], tone: bootTone(entry.state) };
     }
     case 'node': {
       const node = state.cluster.nodes.get(target.node);
@@ -108,7 +109,7 @@ const currentStateEntry = (plan: Plan, chosen: string | undefined, state: AppSta
 };
 
 const leftDownEntries = (plan: Plan): readonly Entry[] =>
-  listed(
+  labelledEntries(
     'left down',
     plan.leftDown.map(({ unit, why }) => `${unitLabel(unit)} ${why}`),
     'degraded',
@@ -140,7 +141,7 @@ const multipleLeaderEntries = (
     .map(({ service }) => concurrentLeadersOf(services.get(service) ?? {}))
     .find((nodes) => nodes.length > 0);
   const warning = leaders && `${leadersLabel(leaders)}: these votes are not from one cluster`;
-  return plainWhen('', warning, 'degraded');
+  return optionalEntry('', warning, 'degraded');
 };
 
 /** Groups with the same forecast share an entry. */
@@ -163,11 +164,11 @@ const userImpactEntries = (
   plan: Pick<Plan, 'users' | 'risk' | 'quorum'>,
   cluster: Cluster,
 ): readonly Entry[] => {
-  if (plan.users.length > 0) return listed('users', combinedImpact(plan.users), 'flag');
+  if (plan.users.length > 0) return labelledEntries('users', combinedImpact(plan.users), 'flag');
   if (isQuorumAtStake(plan))
-    return plainWhen('users', 'The impact is not known, because the quorum may be lost.', 'flag');
+    return optionalEntry('users', 'The impact is not known, because the quorum may be lost.', 'flag');
   const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
-  return plainWhen('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
+  return optionalEntry('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
 };
 
 const UPDATES = {
@@ -183,7 +184,7 @@ const UPDATES = {
 const refusalOrUpdateEntries = ({ plan, update }: PlanDialog): readonly Entry[] =>
   update !== undefined && plan.refusals.length === 0
     ? [UPDATES[update]]
-    : listed('refused', plan.refusals, 'down');
+    : labelledEntries('refused', plan.refusals, 'down');
 
 /** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */
 export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts): readonly Entry[] => {
@@ -193,7 +194,11 @@ export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts)
     const units = facts.units.get(target.node)?.units ?? [];
     return units.filter((one) => hitStartLimit(one) && preparationArgs.includes(systemdName(one.unit)));
   });
-  return plainWhen('limit', unit && `the start limit of ${unitLabel(unit.unit)} is cleared first`, 'plain');
+  return optionalEntry(
+    'limit',
+    unit && `the start limit of ${unitLabel(unit.unit)} is cleared first`,
+    'plain',
+  );
 };
 
 /** Warns of units that systemd would not start now. */
@@ -202,25 +207,25 @@ const skipEntries = (plans: readonly Plan[]): readonly Entry[] => {
     const prefix = plans.length > 1 ? `${plan.target.node}: ` : '';
     return (plan.skips ?? []).map((skipped) => `${prefix}${skippedText(plan, skipped)}`);
   });
-  return listed('condition', texts, 'flag');
+  return labelledEntries('condition', texts, 'flag');
 };
 
 /** Warns of what may delay or prevent the command: earlier actions, missing rights and queued systemd jobs. */
 const delayEntries = (plan: Plan, facts: ClusterFacts): readonly Entry[] => {
   const { node } = plan.target;
-  const rights = isUserUnit(plan.unit) || plan.own ? undefined : facts.rights.get(node);
-  const waitTexts = (plan.behind ?? []).map((action) => `until ${actionName(action)} ends`);
+  const rights = isUserUnit(plan.unit) || plan.customCommand ? undefined : facts.rights.get(node);
+  const waitTexts = (plan.precedingActions ?? []).map((action) => `until ${actionName(action)} ends`);
   return [
-    ...listed('waits', waitTexts, 'degraded'),
-    ...plainWhen('rights', rightsDoubt(node, rights), 'degraded'),
-    ...listed('pending', plan.pending.map(pendingText), 'degraded'),
+    ...labelledEntries('waits', waitTexts, 'degraded'),
+    ...optionalEntry('rights', polkitWarning(node, rights), 'degraded'),
+    ...labelledEntries('pending', plan.pending.map(pendingJobText), 'degraded'),
   ];
 };
 
 /** Returns a line for each unit, such as "/etc/haproxy/haproxy.cfg is newer than the running process on node01". */
 const changedFileTexts = (plans: readonly Plan[], cluster: Cluster): readonly string[] => {
   const changedFiles = plans.flatMap(({ changes, target: { node } }) =>
-    untriedFiles(cluster, changes).map((files) => ({ ...files, node })),
+    filesChangedSinceStart(cluster, changes).map((files) => ({ ...files, node })),
   );
   const lines = [...Map.groupBy(changedFiles, ({ unit }) => unit).values()].map((group) => {
     const [first, ...otherPaths] = new Set(group.flatMap(({ paths }) => paths));
@@ -232,62 +237,75 @@ const changedFileTexts = (plans: readonly Plan[], cluster: Cluster): readonly st
 };
 
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
-  ...plainWhen('warning', startWarning(plans, cluster), 'flag'),
-  ...listed('changed', changedFileTexts(plans, cluster), 'degraded'),
+  ...optionalEntry('warning', startWarning(plans, cluster), 'flag'),
+  ...labelledEntries('changed', changedFileTexts(plans, cluster), 'degraded'),
 ];
 
 const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
-  listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
+  labelledEntries('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
 /** Nothing can be forecast for an ad hoc command, so these entries say only where and how it runs. */
-const adHocEntries = (plan: RolloutPlan, command: OwnCommand, detail: Detail): readonly Entry[] => {
+const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail): readonly Entry[] => {
   const plans = plan.steps.map((step) => step.plan);
   const nodes = nodeRanges(plans.map(({ target }) => target.node));
   const limits = `${formatAge(command.timeoutMs)} or ${OUTPUT_MAX_KIB} KiB of output`;
   return [
     ...hazardEntries(plans),
-    ...plainWhen('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
+    ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
     ...leftOutEntries(plan),
-    ...plainWhen('limits', `The command is ended after ${limits}.`),
-    ...(detail === 'full' ? commandEntries(plan, detail) : plainWhen('runs', command.adHocLine, 'strong')),
+    ...optionalEntry('limits', `The command is ended after ${limits}.`),
+    ...(detail === 'full'
+      ? commandEntries(plan, detail)
+      : optionalEntry('runs', command.adHocLine, 'strong')),
   ];
 };
 
 /** Returns the entries, the most important first, and the commands last. */
-export const entriesOf = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
-  const { plan, chosen, recent = [] } = dialog;
-  if (isAdHoc(plan.own)) return [...refusalOrUpdateEntries(dialog), ...adHocEntries(plan, plan.own, detail)];
+export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail): readonly Entry[] => {
+  const { plan, targetNote, recent = [] } = dialog;
+  if (isAdHoc(plan.customCommand))
+    return [...refusalOrUpdateEntries(dialog), ...adHocEntries(plan, plan.customCommand, detail)];
   const { cluster, facts } = state;
   const isBrief = detail === 'brief';
   const plans = plan.steps.map((step) => step.plan);
   const singlePlan = singlePlanOf(plan);
   const interrupts = !singlePlan || verbs[singlePlan.verb].interrupts;
   const explainsSafety = !isBrief && !plan.risk && plan.refusals.length === 0;
-  const saferAlternative = singlePlan ? saferThan(singlePlan, cluster) : saferThanAll(plans, cluster);
+  const saferAlternative = singlePlan
+    ? saferActionText(singlePlan, cluster)
+    : saferRolloutText(plans, cluster);
   return [
     ...refusalOrUpdateEntries(dialog),
-    ...plainWhen('retry', retryWarning(cluster, plans), 'flag'),
+    ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
     ...(interrupts ? userImpactEntries(plan, cluster) : []),
     ...hazardEntries(plans),
-    ...listed('not proved', unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')), 'flag'),
+    ...labelledEntries(
+      'not proved',
+      unprovedTexts(plans.filter(({ risk }) => risk?.kind === 'unproved')),
+      'flag',
+    ),
     ...quorumEntries(plan.quorum, cluster),
     ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
     ...warningEntries(plans, cluster),
     ...(singlePlan ? delayEntries(singlePlan, facts) : []),
-    ...plainWhen('limit', startLimitWarning(plans, facts, cluster.atMs), 'degraded'),
+    ...optionalEntry('limit', startLimitWarning(plans, facts, cluster.atMs), 'degraded'),
     // Two operators who repair the same thing at once disturb each other.
-    ...listed('recent', [...foreignActionTexts(plans, cluster.atMs), ...recent].slice(0, 2), 'degraded'),
+    ...labelledEntries(
+      'recent',
+      [...foreignActionTexts(plans, cluster.atMs), ...recent].slice(0, 2),
+      'degraded',
+    ),
     ...(singlePlan ? [] : orderEntries(plan, cluster, detail)),
-    ...plainWhen('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
-    ...alongEntries(plan, state.topology, detail),
-    ...listed('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
+    ...optionalEntry('safer', plan.verb === 'fix' ? undefined : saferAlternative, 'degraded'),
+    ...propagationEntries(plan, state.topology, detail),
+    ...labelledEntries('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded'),
     ...(singlePlan ? leftDownEntries(singlePlan) : paceEntries(plan, detail)),
-    ...(singlePlan && (!isBrief || chosen !== undefined)
-      ? [currentStateEntry(singlePlan, chosen, state)]
+    ...(singlePlan && (!isBrief || targetNote !== undefined)
+      ? [currentStateEntry(singlePlan, targetNote, state)]
       : []),
     ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),
-    ...(explainsSafety ? listed('why safe', safeTexts(plans), 'plain') : []),
+    ...(explainsSafety ? labelledEntries('why safe', safeTexts(plans), 'plain') : []),
     ...commandEntries(plan, detail),
   ];
 };

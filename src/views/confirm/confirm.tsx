@@ -4,7 +4,7 @@ import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useUnreadable } from '../../hooks/use-unreadable.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { Dialog, Why } from '../../state/state.ts';
+import type { Dialog, ReasonInput } from '../../state/state.ts';
 import { Keys } from '../frame/footer.tsx';
 import { Panel, Row, Stack } from '../parts/boxes.tsx';
 import { Banner } from '../parts/status.tsx';
@@ -35,7 +35,7 @@ const EntryRow = ({ label, text, tone, labelColumns }: Entry & Labelled) => (
 );
 
 /** The end of the reason stays visible while it is typed, and its start once it is given. */
-const Reason = ({ text, given, labelColumns }: Why & Labelled) => (
+const Reason = ({ text, given, labelColumns }: ReasonInput & Labelled) => (
   <Row>
     <Cell tone="faint" width={labelColumns}>
       why
@@ -44,18 +44,18 @@ const Reason = ({ text, given, labelColumns }: Why & Labelled) => (
   </Row>
 );
 
-const NameInput = ({ name, typed, instruction, riskBeside, riskAbove }: NamePrompt) => (
+const NameInput = ({ name, typed, instruction, riskInline, riskAbove }: NamePrompt) => (
   <>
     {riskAbove.length > 0 && <Cell tone="strong">{riskAbove.join('\n')}</Cell>}
     <Row gap={1}>
-      {riskBeside !== '' && <Cell tone="strong">{riskBeside}</Cell>}
+      {riskInline !== '' && <Cell tone="strong">{riskInline}</Cell>}
       <Cell>{instruction}</Cell>
       <TextInput tone={typed === name ? 'strong' : 'plain'}>{typed}</TextInput>
     </Row>
   </>
 );
 
-type PromptRowsProps = Labelled & { readonly reason: Why | undefined; readonly prompt: Prompt };
+type PromptRowsProps = Labelled & { readonly reason: ReasonInput | undefined; readonly prompt: Prompt };
 
 export const PromptRows = ({ reason, prompt, labelColumns }: PromptRowsProps) => (
   <Stack>

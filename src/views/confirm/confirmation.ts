@@ -1,17 +1,18 @@
 /** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
 
-import { riskWords } from '../../act/plan/risk.ts';
+import { riskTexts } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
-import { maintenanceNames } from '../../model/maintenance.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
+import { maintenanceNames } from '../../model/maintenance-windows.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { awaitedInput } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
-import type { AppState, Dialog, MaintenanceDialog, SteerDialog } from '../../state/state.ts';
+import type { AppState, Dialog, MaintenanceDialog, RolloutControlDialog } from '../../state/state.ts';
 import { planningState } from '../../state/unit-preview.ts';
 import { width, wrap } from '../text.ts';
-import { entriesOf } from './confirm-entries.ts';
-import { type Detail, type Entry, listed, plainWhen } from './entry.ts';
+import { planEntries } from './confirm-entries.ts';
+import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
 
 /** Divides rows into the `foot`, which stands on every page, and the `body`, of which a page has `pageRows`. */
 const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: number) => {
@@ -24,7 +25,7 @@ const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: numbe
  * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinnedRows` of
  * them stand on every page, if that leaves half of it. `key` turns to the next page.
  */
-export const cutTo = (
+export const pageOfEntries = (
   rows: readonly Entry[],
   pinnedRows: number,
   space: number,
@@ -38,7 +39,7 @@ export const cutTo = (
   const remainingRows = body.length - from - size;
   const pagingHint =
     remainingRows > 0 ? `${key} shows ${plural(remainingRows, 'more line')}` : `${key} returns to the start`;
-  return [...body.slice(from, from + size), ...plainWhen('', pagingHint, 'key'), ...foot].slice(0, space);
+  return [...body.slice(from, from + size), ...optionalEntry('', pagingHint, 'key'), ...foot].slice(0, space);
 };
 
 export type NamePrompt = {
@@ -48,7 +49,7 @@ export type NamePrompt = {
   readonly typed: string;
   readonly instruction: string;
   /** The risk that requires a name. It is shown beside the instruction if it fits there, and otherwise above it. */
-  readonly riskBeside: string;
+  readonly riskInline: string;
   readonly riskAbove: readonly string[];
 };
 
@@ -58,11 +59,11 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (dialog.kind === 'maintenance') return { kind: 'maintenance' };
   if (awaitedInput(dialog) === 'reason') return { kind: 'reason' };
   if (dialog.kind !== 'confirm') return { kind: 'yes-or-no' };
-  const { refusals, typed: name, risk } = dialog.plan;
+  const { refusals, confirmationText: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined || awaitedInput(dialog) === 'review') return { kind: 'yes-or-no' };
   const instruction = `Type ${name} to continue:`;
-  const sentence = risk === undefined ? '' : riskWords(risk).sentence;
+  const sentence = risk === undefined ? '' : riskTexts(risk).sentence;
   // The caret needs a column, too.
   const fitsInline = sentence === '' || width(`${sentence} ${instruction} ${name}`) < columns;
   return {
@@ -70,7 +71,7 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
     name,
     typed: dialog.typed,
     instruction,
-    riskBeside: fitsInline ? sentence : '',
+    riskInline: fitsInline ? sentence : '',
     riskAbove: fitsInline ? [] : wrap(sentence, columns),
   };
 };
@@ -85,7 +86,10 @@ const PANEL_FRAME = { columns: 6, rows: 2 } as const;
 
 /** The title of each confirmation about a running action, and the entry that explains the effect of a yes. */
 const ROLLOUT_CONTROLS: Readonly<
-  Record<SteerDialog['how'], { readonly title: string; readonly label: string; readonly text: string }>
+  Record<
+    RolloutControlDialog['operation'],
+    { readonly title: string; readonly label: string; readonly text: string }
+  >
 > = {
   resume: { title: 'Resume', label: 'runs', text: 'the next step, then the others' },
   abort: {
@@ -93,7 +97,7 @@ const ROLLOUT_CONTROLS: Readonly<
     label: 'skips',
     text: 'the steps that have not started; the current step continues',
   },
-  'take-back': { title: 'Cancel', label: 'sends', text: 'nothing: the action is still waiting' },
+  'cancel-waiting': { title: 'Cancel', label: 'sends', text: 'nothing: the action is still waiting' },
   unwatch: {
     title: 'Stop watching',
     label: 'continues',
@@ -103,11 +107,14 @@ const ROLLOUT_CONTROLS: Readonly<
 
 const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
   const { scopes, forMs } = maintenanceRequest(dialog);
-  if (forMs === undefined) return plainWhen('effect', 'Its faults cause notifications again.');
+  if (forMs === undefined) return optionalEntry('effect', 'Its faults cause notifications again.');
   const silenced = scopes.every(({ runs }) => runs) ? 'this one failure' : 'its faults';
   return [
-    ...plainWhen('silences', `notifications about ${silenced}, unless a quorum or a whole service is lost`),
-    ...plainWhen(
+    ...optionalEntry(
+      'silences',
+      `notifications about ${silenced}, unless a quorum or a whole service is lost`,
+    ),
+    ...optionalEntry(
       'lasts',
       `${formatAge(forMs)}; for another duration, begin the reason with it, as in "3h kernel update"`,
     ),
@@ -123,26 +130,26 @@ export const dialogTitle = (dialog: Dialog): string => {
     case 'maintenance':
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
-      return `${ROLLOUT_CONTROLS[dialog.how].title} ${dialog.name}`;
+      return `${ROLLOUT_CONTROLS[dialog.operation].title} ${dialog.name}`;
   }
 };
 
 export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): readonly Entry[] => {
   switch (dialog.kind) {
     case 'confirm':
-      return entriesOf(dialog, planningState(state, dialog.plan), detail);
+      return planEntries(dialog, planningState(state, dialog.plan), detail);
     case 'shell':
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
     case 'maintenance':
       return maintenanceEntries(dialog);
     case 'steer':
-      return [{ ...ROLLOUT_CONTROLS[dialog.how], tone: 'plain' }];
+      return [{ ...ROLLOUT_CONTROLS[dialog.operation], tone: 'plain' }];
   }
 };
 
 /** The entry as entries of one row each. */
 const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] =>
-  listed(label, wrap(text, columns), tone);
+  labelledEntries(label, wrap(text, columns), tone);
 
 const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'not proved', 'quorum'];
 
@@ -208,7 +215,7 @@ export const confirmationFor = (
   // The rows of the command have the tone `strong`. A refused plan pins none, because the refusal matters more.
   const pinnedRows =
     isInFull || prompt.kind === 'refused' ? 0 : allRows.filter(({ tone }) => tone === 'strong').length;
-  const rows = cutTo(allRows, pinnedRows, space, page, moreKey);
+  const rows = pageOfEntries(allRows, pinnedRows, space, page, moreKey);
   const isRead = hasReachedEssentialRows(allRows, pinnedRows, space, page);
   const readMoreHint = isRead ? undefined : `Read the rest first: press ${moreKey}.`;
   const unreadable = freeRows < 1 ? 'the terminal is too small to show the confirmation' : readMoreHint;

@@ -4,7 +4,7 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { plural, sentenceList } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -28,7 +28,7 @@ export const unitsText = (units: readonly string[], topology: Topology, detail: 
 };
 
 /** Returns " It takes about 10 s."; empty for a plan without a documented duration, as most quick steps are. */
-export const tookText = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
+export const expectedDurationSentence = ({ expectedMs }: Pick<Plan, 'expectedMs'>): string =>
   expectedMs === 0 ? '' : ` It takes about ${spanText(expectedMs)}.`;
 
 /** `10 s`, `3 min`. */
@@ -36,19 +36,22 @@ export const spanText = (ms: number): string =>
   ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
 /** Returns one entry for each text. Only the first entry has the label. */
-export const listed = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>
+export const labelledEntries = (label: string, texts: readonly string[], tone: Tone): readonly Entry[] =>
   texts.map((text, index) => ({ label: index === 0 ? label : '', text, tone }));
 
 /** Returns one entry, or none if `text` is undefined. */
-export const plainWhen = (label: string, text: string | undefined, tone: Tone = 'plain'): readonly Entry[] =>
-  text === undefined ? [] : [{ label, text, tone }];
+export const optionalEntry = (
+  label: string,
+  text: string | undefined,
+  tone: Tone = 'plain',
+): readonly Entry[] => (text === undefined ? [] : [{ label, text, tone }]);
 
 /** Returns a line such as "node02$ sudo -n systemctl restart -- chainfire.service +2 units". */
-const shortCommand = ({ target, own, commands }: Plan): string | undefined => {
+const shortCommand = ({ target, customCommand, commands }: Plan): string | undefined => {
   const argv = commands.at(-1);
   if (argv === undefined) return undefined;
   // The arguments of a user-defined command may mean anything, so it is never shortened.
-  const end = own || !argv.includes('--') ? argv.length : argv.indexOf('--') + 2;
+  const end = customCommand || !argv.includes('--') ? argv.length : argv.indexOf('--') + 2;
   const units = end < argv.length ? ` +${plural(argv.length - end, 'unit')}` : '';
   return `${target.node}$ ${remoteCommand(argv.slice(0, end))}${units}`;
 };
@@ -56,13 +59,13 @@ const shortCommand = ({ target, own, commands }: Plan): string | undefined => {
 /** Lists the first plan's commands in the order in which they run, and names the targets that get the same ones. */
 const fullCommands = ([first, ...otherPlans]: readonly Plan[]): readonly Entry[] => {
   const { commandLines = [], unit } = first ?? {};
-  const isSameUnit = otherPlans.every((plan) => plan.own || plan.unit === unit);
+  const isSameUnit = otherPlans.every((plan) => plan.customCommand || plan.unit === unit);
   const names = otherPlans.map(({ target }) => (isSameUnit ? target.node : targetName(target)));
   const targets = names.length > NAMED_MAX ? plural(names.length, 'other') : sentenceList(names);
   return [
-    ...commandLines.slice(0, -1).flatMap((line) => plainWhen('first', line)),
-    ...plainWhen('runs', commandLines.at(-1), 'strong'),
-    ...plainWhen('', otherPlans.length === 0 ? undefined : `the same on ${targets}`),
+    ...commandLines.slice(0, -1).flatMap((line) => optionalEntry('first', line)),
+    ...optionalEntry('runs', commandLines.at(-1), 'strong'),
+    ...optionalEntry('', otherPlans.length === 0 ? undefined : `the same on ${targets}`),
   ];
 };
 
@@ -76,5 +79,5 @@ export const commandEntries = ({ verb, steps }: RolloutPlan, detail: Detail): re
   }
   const command = plans[0] && shortCommand(plans[0]);
   const more = plans.length > 1 && !isFix ? `  +${plans.length - 1} more` : '';
-  return plainWhen(isFix ? 'first' : 'runs', command && `${command}${more}`, 'strong');
+  return optionalEntry(isFix ? 'first' : 'runs', command && `${command}${more}`, 'strong');
 };

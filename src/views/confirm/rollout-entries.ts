@@ -3,7 +3,7 @@
  * rollout waits for health between its batches. A fix is the rollout of all automatic repair steps.
  */
 
-import { causesLeft } from '../../act/plan/fix-steps.ts';
+import { causesRemainingAfter } from '../../act/plan/fix-steps.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { targetName } from '../../model/actions/action-name.ts';
@@ -12,8 +12,16 @@ import type { PlannedStep, RolloutPlan, StepRole } from '../../model/rollout.ts'
 import { formatAge } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
-import { stepText } from '../frame/story.tsx';
-import { type Detail, type Entry, listed, NAMED_MAX, plainWhen, tookText, unitsText } from './entry.ts';
+import { stepText } from '../frame/progress-banner.tsx';
+import {
+  type Detail,
+  type Entry,
+  expectedDurationSentence,
+  labelledEntries,
+  NAMED_MAX,
+  optionalEntry,
+  unitsText,
+} from './entry.ts';
 
 const ROLE_LABELS: Partial<Record<StepRole, string>> = {
   alone: 'isolated leader',
@@ -46,11 +54,11 @@ const stageTexts = ({ steps }: RolloutPlan, topology: Topology): readonly string
 
 /** Says in which state a fix leaves the cluster, what it leaves to a person, and which further units it starts. */
 const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
-  const unfixedCauses = causesLeft(cluster, plan).map(({ where }) => where);
+  const unfixedCauses = causesRemainingAfter(cluster, plan).map(({ where }) => where);
   const result =
     unfixedCauses.length === 0
-      ? plainWhen('result', 'If every step works, nothing is down afterwards.')
-      : plainWhen('result', `This does not fix ${listNames(unfixedCauses)}.`, 'degraded');
+      ? optionalEntry('result', 'If every step works, nothing is down afterwards.')
+      : optionalEntry('result', `This does not fix ${listNames(unfixedCauses)}.`, 'degraded');
   // The order names the services of a bring-up.
   const stepsToDetail = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
   const starts = [...new Set(stepsToDetail.flatMap((step) => step.plan.starts))];
@@ -60,8 +68,8 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   const more = otherManualSteps.length === 0 ? '' : `, and ${otherManualSteps.length} more`;
   return [
     ...(plan.steps.length === 0 ? [] : result),
-    ...plainWhen('for you', manualStep && `${manualStep.words} (${manualStep.why})${more}`, 'degraded'),
-    ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
+    ...optionalEntry('for you', manualStep && `${manualStep.message} (${manualStep.why})${more}`, 'degraded'),
+    ...optionalEntry('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, detail)),
   ];
 };
 
@@ -69,14 +77,14 @@ export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
   const texts = [...Map.groupBy(leftOut, ({ why }) => why)].map(
     ([why, group]) => `${listNames(group.map(({ target }) => targetName(target)))}: ${why}`,
   );
-  return listed('skips', texts, 'degraded');
+  return labelledEntries('skips', texts, 'degraded');
 };
 
 /** Lists the steps in their order, and the targets that are left out. */
 export const orderEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readonly Entry[] => {
   const isFix = plan.verb === 'fix';
   return [
-    ...listed('order', isFix ? stageTexts(plan, cluster.topology) : [orderText(plan)], 'plain'),
+    ...labelledEntries('order', isFix ? stageTexts(plan, cluster.topology) : [orderText(plan)], 'plain'),
     ...leftOutEntries(plan),
     ...(isFix ? fixEntries(plan, cluster, detail) : []),
   ];
@@ -98,7 +106,7 @@ const waitText = (plan: RolloutPlan, detail: Detail): string => {
 
 const batchText = (plan: RolloutPlan): string => {
   const { gated, batch, steps } = plan;
-  const duration = tookText(plan);
+  const duration = expectedDurationSentence(plan);
   if (!gated) return `All at once.${duration}`;
   if (hasSharedStage(plan)) return `Steps on the same line run in parallel.${duration}`;
   return `${batch === 1 ? 'One' : Math.min(batch, steps.length)} at a time.${duration}`;
@@ -107,7 +115,7 @@ const batchText = (plan: RolloutPlan): string => {
 /** Says how many steps run at a time, and what the rollout waits for between them. */
 export const paceEntries = (plan: RolloutPlan, detail: Detail): readonly Entry[] => {
   const waitSentence = plan.gated && plan.steps.length > 1 && waitText(plan, detail);
-  return plainWhen(
+  return optionalEntry(
     'timing',
     [batchText(plan), detail === 'full' && plan.why && `Order: ${plan.why}.`, waitSentence]
       .filter(Boolean)

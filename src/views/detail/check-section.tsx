@@ -2,24 +2,25 @@
 
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import { hasFault } from '../../facts/answer.ts';
+import { hasFault } from '../../facts/health-response.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
-import { type Answer, bodySummary, fieldsOf, kindOf, serversOf, valuesOf } from '../../model/checks/kinds.ts';
+import {
+  bodySummary,
+  type CheckResponse,
+  checkKindOf,
+  fieldsOf,
+  responseValues,
+  serversOf,
+} from '../../model/checks/kinds.ts';
 import type { CheckFacts, CheckState } from '../../model/cluster.ts';
 import type { Certificate, Phases, ProbeResult } from '../../model/observation.ts';
-import {
-  formatAge,
-  formatClock,
-  formatDate,
-  formatLatency,
-  formatSpan,
-  plural,
-} from '../../model/text/durations.ts';
+import { formatAge, formatClock, formatDate, formatLatency, formatSpan } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
-import { type AppState, shown } from '../../state/state.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
@@ -33,11 +34,12 @@ const DAY_MS = 86_400_000;
 /** A field's name, or its JSONPath without the root and the filters: `$.xlog.location` is xlog.location. */
 export const fieldLabel = ({ name }: BodyField): string => name.replace(/^\$\./u, '').split('[?')[0] ?? name;
 
-const fieldText = (spec: BodyField, response: Answer | undefined): readonly string[] => {
-  const value = valuesOf(response)?.[spec.name];
+const fieldText = (spec: BodyField, response: CheckResponse | undefined): readonly string[] => {
+  const value = responseValues(response)?.[spec.name];
   const name = fieldLabel(spec);
   if (spec.role === 'replication-id') return [];
-  if (spec.role === 'fault') return hasFault(spec, valuesOf(response) ?? {}) ? [`${name} ${value}`] : [];
+  if (spec.role === 'fault')
+    return hasFault(spec, responseValues(response) ?? {}) ? [`${name} ${value}`] : [];
   const expected = spec.equals ?? spec.oneOf?.join(' or ');
   if (value === undefined) return expected === undefined ? [] : [`${name} – (expected ${expected})`];
   const isExpected =
@@ -70,8 +72,8 @@ const expiryText = (notAfterMs: number, nowMs: number): string => {
 /** The error of a failed poll, with as much of the body as fits on two lines. */
 const failureText = (result: ProbeResult, columns: number): string => {
   if (result.ok) return '';
-  const { failure, answer } = result;
-  const body = answer !== undefined && 'body' in answer ? bodySummary(answer.body) : '';
+  const { failure, response } = result;
+  const body = response !== undefined && 'body' in response ? bodySummary(response.body) : '';
   return clip(`${failure.detail} ${body}`.trim(), 2 * columns - 10);
 };
 
@@ -89,7 +91,7 @@ const SPARK_COLUMNS = 24;
 
 const CertificateFields = ({ certificate }: { readonly certificate: Certificate }) => {
   const state = useAppState();
-  const { nowMs } = shown(state);
+  const { nowMs } = displayedData(state);
   const { notAfterMs, subject, issuer, names, serial } = certificate;
   return (
     <>
@@ -111,7 +113,7 @@ const Failures = ({ facts: { firstFailure, lastFailure, lastOk, failuresInRow } 
   const columns = useValueColumns();
   if (firstFailure === undefined || lastFailure === undefined) return null;
   const clock = ({ atMs }: ProbeResult): string => formatClock(atMs, state.timeZone);
-  const ago = ({ atMs }: ProbeResult): string => `${formatAge(shown(state).nowMs - atMs)} ago`;
+  const ago = ({ atMs }: ProbeResult): string => `${formatAge(displayedData(state).nowMs - atMs)} ago`;
   const firstError = failureText(firstFailure, columns);
   const lastError = failureText(lastFailure, columns);
   const duration = formatAge(lastFailure.atMs - firstFailure.atMs);
@@ -154,14 +156,14 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
   const state = useAppState();
   const isPreview = useIsPreview();
   const { spec } = facts.target;
-  const { answer, phases, certificate } = last;
+  const { response, phases, certificate } = last;
   const fields =
-    answer === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, answer)))];
+    response === undefined ? [] : [...new Set(fieldsOf(spec).flatMap((field) => fieldText(field, response)))];
   const detail = last.ok ? '' : last.failure.detail;
   // A preview has no space to show the same values twice.
-  const isListedElsewhere = (isPreview && fields.length > 0) || serversOf(answer).length > 0;
-  const responseText = !isListedElsewhere && answer && kindOf(spec).answerText(answer);
-  const timing = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
+  const isListedElsewhere = (isPreview && fields.length > 0) || serversOf(response).length > 0;
+  const responseText = !isListedElsewhere && response && checkKindOf(spec).responseText(response);
+  const timing = `${formatAge(displayedData(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
   return (
     <>
       <Field label="last check">{last.ok ? timing : `${timing}: ${detail}`}</Field>
@@ -181,12 +183,12 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
 
 /** If the instance has only this check, its reason is omitted, because the page already shows it. */
 const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly: boolean }) => {
-  const facts = shown(useAppState()).facts.checks.get(check.id);
+  const facts = displayedData(useAppState()).facts.checks.get(check.id);
   if (facts === undefined) return null;
   const { target, last } = facts;
   const verdict = check.verdict === 'failing' ? 'down' : check.verdict;
   // The request is shown so that the operator can repeat it by hand, on the host that made it.
-  const request = kindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
+  const request = checkKindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
   return (
     <Stack>
       <Row paddingLeft={1} gap={1}>

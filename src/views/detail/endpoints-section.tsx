@@ -2,8 +2,8 @@
 
 import { Fragment } from 'react';
 import type { BodyField } from '../../model/checks/check-kind.ts';
-import { fieldsOf, isHttp, kindOf } from '../../model/checks/kinds.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { checkKindOf, fieldsOf, isHttp } from '../../model/checks/kinds.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import type { CheckSpec, Service } from '../../model/topology.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { fieldLabel } from './check-section.tsx';
@@ -23,8 +23,8 @@ const outcomeItems = (check: CheckSpec): readonly string[] => {
   if (check.kind === 'command') return [`exit ${sentenceList(check.exit.map(String), 'or')}`];
   if (check.kind === 'dns') return [check.rcode ?? `${check.address} (${check.type} record)`];
   // The other kinds either have rules for their body, or always give the same answer.
-  const { answerText, healthyAnswer } = kindOf(check);
-  return 'fields' in check ? [] : [answerText(healthyAnswer(check, { raft: 'leader', size: 1 }))];
+  const { responseText, healthyResponse } = checkKindOf(check);
+  return 'fields' in check ? [] : [responseText(healthyResponse(check, { raft: 'leader', size: 1 }))];
 };
 
 const expectedItems = (check: CheckSpec): readonly string[] => [
@@ -43,7 +43,11 @@ export const EndpointsSection = ({ service: { checks } }: { readonly service: Se
       {checks.map((check) => (
         <Fragment key={check.id}>
           <Field label="request">
-            {kindOf(check).request(check, check.host?.replace('{address}', 'host') ?? 'host', check.port)}
+            {checkKindOf(check).request(
+              check,
+              check.host?.replace('{address}', 'host') ?? 'host',
+              check.port,
+            )}
           </Field>
           <ItemsField label="expects" items={expectedItems(check)} />
         </Fragment>

@@ -1,10 +1,10 @@
 /** The sections of a service's page that say what its failure would mean, and what its part in a request is. */
 
-import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
+import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import type { FlowHop, ImpactRow, Mitigation, Service } from '../../model/topology.ts';
-import { shownCluster } from '../../state/derived.ts';
+import { displayedCluster } from '../../state/derived.ts';
 import { Field, Section } from '../parts/page.tsx';
 
 type Props = { readonly service: Service };
@@ -20,7 +20,7 @@ const FailureSection = ({ title, rows = [], mitigations = [] }: FailureProps) =>
   rows.length + mitigations.length > 0 && (
     <Section title={title}>
       {[...rows.entries()].map(([index, { severity, text, guess, isDerived }]) => (
-        <Field key={index} label={guess ? 'may mean' : capabilityWord(severity)}>
+        <Field key={index} label={guess ? 'may mean' : capabilityLabel(severity)}>
           {isDerived ? `${text} (derived from the request flow)` : text}
         </Field>
       ))}
@@ -31,7 +31,7 @@ const FailureSection = ({ title, rows = [], mitigations = [] }: FailureProps) =>
 /** What a failure would mean for users. Each mitigation is listed under the kind of failure in which it helps. */
 export const ImpactSections = ({ service: { name, title, impact, mitigations } }: Props) => {
   const hasPeers = useSelector(
-    (state) => (shownCluster(state).services.get(name)?.instances.length ?? 0) > 1,
+    (state) => (displayedCluster(state).services.get(name)?.instances.length ?? 0) > 1,
   );
   const { loss, quorum, instances } = Object.groupBy(
     mitigations.filter(({ when }) => hasPeers || when === 'loss'),

@@ -2,17 +2,17 @@
 
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { WARNING } from '../../logs/model.ts';
+import { WARNING } from '../../logs/log-types.ts';
 import { readableText } from '../../logs/text.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp } from '../../model/lookup.ts';
+import { isSshUp } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { isFailing } from '../../model/unit.ts';
+import { isFailing } from '../../model/unit-state.ts';
 import { instanceLog, journalOf, logOf } from '../../state/pane/log.ts';
-import { shown } from '../../state/state.ts';
-import { LogRemark, MissingLog } from '../log-tail.tsx';
-import { clockNotes, logSkewMs, logTime, logTone } from '../log-words.ts';
+import { displayedData } from '../../state/state.ts';
+import { clockNotes, logSkewMs, logTime, logTone } from '../log-format.ts';
+import { LogNoteField, MissingLog } from '../log-tail.tsx';
 import { Field, Section } from '../parts/page.tsx';
 import { wrapTo } from '../text.ts';
 import { Note } from './fields.tsx';
@@ -32,7 +32,7 @@ type Props = { readonly title: string; readonly node: NodeName; readonly log: re
 export const LogSection = ({ title, node, log }: Props) => {
   const state = useAppState();
   const { columns } = useViewport();
-  if (log.length === 0 && !isLinkUp(shown(state), node)) return null;
+  if (log.length === 0 && !isSshUp(displayedData(state), node)) return null;
   const journal = journalOf(state, node);
   const [clockNote] = clockNotes(node, logSkewMs(state, node));
   // Lines may be identical, so their index is the React key.
@@ -40,7 +40,7 @@ export const LogSection = ({ title, node, log }: Props) => {
   return (
     <Section title={title}>
       {lines.length === 0 && <MissingLog node={node} />}
-      {lines.length > 0 && clockNote && <LogRemark {...clockNote} />}
+      {lines.length > 0 && clockNote && <LogNoteField {...clockNote} />}
       {lines.map(([index, line]) => {
         const time = logTime(state, line);
         return (
@@ -66,7 +66,7 @@ export const InstanceLogs = ({ instance }: { readonly instance: InstanceState })
   const state = useAppState();
   const { node, service, unit } = instance;
   if (unit === undefined) return null;
-  const units = shown(state).facts.units.get(node)?.units ?? [];
+  const units = displayedData(state).facts.units.get(node)?.units ?? [];
   const failingSteps = state.topology.firstBoot.steps.filter(
     (step) => step.service === service && units.some((other) => other.unit === step.unit && isFailing(other)),
   );

@@ -1,7 +1,7 @@
 /** Shows what a node reports over ssh: its job queue, its pushed events, its disks, its memory and its load. */
 
 import { blindSpotsOn } from '../../diagnose/blind-spots.ts';
-import { clockHereText, HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
+import { clockOffsetFromConsoleText, HANG_REMEDY, hostFaultText } from '../../diagnose/reasons/host-text.ts';
 import { disksOf, usableKib } from '../../facts/host-samples.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -11,9 +11,11 @@ import type { NodeState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { QueuedJob } from '../../model/observation.ts';
-import { formatAge, formatSize, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
+import { formatSize } from '../../model/text/quantities.ts';
 import { HOST_FRESH_MS } from '../../state/figures.ts';
-import { shown } from '../../state/state.ts';
+import { displayedData } from '../../state/state.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
 
@@ -30,23 +32,23 @@ const jobSummary = (jobs: readonly QueuedJob[]): string => {
   return [runningText, waitingText].filter((part) => part !== '').join('; ');
 };
 
-const ProblemFields = ({ label, words, remedy }: Record<'label' | 'words' | 'remedy', string>) => (
+const ProblemFields = ({ label, message, remedy }: Record<'label' | 'message' | 'remedy', string>) => (
   <>
     <Field label={label} tone="degraded">
-      {words}
+      {message}
     </Field>
     <Field label="">{remedy}</Field>
   </>
 );
 
 /** Shows the node's job queue, failed feeds, blind spots and missing rights. Renders nothing if there are none. */
-export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState }) => {
+export const FeedFields = ({ node: { name, connection } }: { readonly node: NodeState }) => {
   const state = useAppState();
-  const { facts } = shown(state);
+  const { facts } = displayedData(state);
   const blindSpots = blindSpotsOn({ ...state, facts }, name).map((spot) => (
-    <ProblemFields key={`${spot.words} ${spot.remedy}`} label="blind spot" {...spot} />
+    <ProblemFields key={`${spot.message} ${spot.remedy}`} label="blind spot" {...spot} />
   ));
-  if (link.state === 'none')
+  if (connection.state === 'none')
     return (
       <>
         <Note tone="faint">No ssh: no data about units and join steps.</Note>
@@ -58,13 +60,13 @@ export const FeedFields = ({ node: { name, link } }: { readonly node: NodeState 
   const seconds = Number((state.options.intervalMs / 1000).toFixed(1));
   return (
     <>
-      {link.state === 'up' && (
+      {connection.state === 'up' && (
         <>
           <Field label="jobs">{jobSummary(facts.units.get(name)?.jobs ?? [])}</Field>
           {feeds?.bus?.state === 'failed' && (
             <ProblemFields
               label="signals"
-              words={`${feeds.bus.detail}; polled every ${seconds} s`}
+              message={`${feeds.bus.detail}; polled every ${seconds} s`}
               remedy={feeds.bus.remedy}
             />
           )}
@@ -102,7 +104,7 @@ const pressureText = ({ pressure = {} }: HostFacts): string => {
 };
 
 export const HostSection = ({ node }: { readonly node: NodeName }) => {
-  const { facts, cluster, nowMs } = shown(useAppState());
+  const { facts, cluster, nowMs } = displayedData(useAppState());
   const isPreview = useIsPreview();
   const host = facts.hosts.get(node)?.now;
   if (host === undefined) return null;
@@ -135,7 +137,7 @@ export const HostSection = ({ node }: { readonly node: NodeName }) => {
         {(isUnderPressure || !isPreview) && pressureText(host)}
       </Field>
       <ActivityFields node={node} />
-      <Field label="clock">{clockHereText(clockMs)}</Field>
+      <Field label="clock">{clockOffsetFromConsoleText(clockMs)}</Field>
       <Field label="boot">
         {softReboots > 0 && `${plural(softReboots, 'soft reboot')} since the last boot`}
       </Field>

@@ -2,11 +2,12 @@
 
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
-import type { Cascade } from '../../diagnose/what-if/model.ts';
+import type { Cascade } from '../../diagnose/what-if/forecast-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
-import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { withClusterFlags } from '../../model/text/shell-quote.ts';
 import {
   type Dependency,
@@ -17,10 +18,10 @@ import {
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { shownCluster } from '../../state/derived.ts';
+import { displayedCluster } from '../../state/derived.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
-import { instanceText, stateText } from '../tree/tree-words.ts';
+import { instanceText, stateText } from '../tree/tree-text.ts';
 import { Dependencies, ItemsField, Note, type VerdictRow, VerdictTable } from './fields.tsx';
 
 type Props = { readonly service: Service };
@@ -34,7 +35,7 @@ const DEPENDENCY_KINDS: Readonly<Record<Dependency['by'], string>> = {
 
 export const DependsSection = ({ service }: Props) => {
   const topology = useSelector((state) => state.topology);
-  const { services } = useSelector(shownCluster);
+  const { services } = useSelector(displayedCluster);
   const rowOf = ({ service: name, by }: Dependency): VerdictRow => {
     const { verdict = 'unknown', reason } = services.get(name) ?? {};
     return {
@@ -83,14 +84,14 @@ const QUORUM_STATUS_TEXTS = {
 /** Votes, leader and faults of a quorum service; nothing for the others. */
 export const QuorumSection = ({ service }: { readonly service: ServiceState }) => {
   if (service.quorum === undefined) return null;
-  const { standing, votes, expected, needed, leader = 'none', voteless, faults } = service.quorum;
+  const { status, votes, expected, needed, leader = 'none', voteless, faults } = service.quorum;
   const leaders = concurrentLeadersOf(service);
   // Members do not report which leader a follower votes for, so the sum of the votes may belong to neither side.
-  const isSplit = leaders.length > 0 && standing !== 'lost';
+  const isSplit = leaders.length > 0 && status !== 'lost';
   return (
     <Section title="Quorum">
-      <Field label="votes" tone={isSplit || standing === 'lost' ? 'down' : 'plain'}>
-        {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${QUORUM_STATUS_TEXTS[standing]}`}`}
+      <Field label="votes" tone={isSplit || status === 'lost' ? 'down' : 'plain'}>
+        {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${QUORUM_STATUS_TEXTS[status]}`}`}
       </Field>
       <Field label="leader">{isSplit ? sentenceList(leaders) : leader}</Field>
       <Field label="no vote">{voteless?.join(', ')}</Field>
@@ -110,13 +111,13 @@ const DISCOVERED_NOTE = 'found on the nodes, partly guessed; for a file to edit,
 
 /** The purpose of the service, and its fixed properties from the topology. */
 export const AboutSection = ({ service }: Props) => {
-  const isFound = useSelector(({ topology }) => topology.isFound);
+  const isDiscovered = useSelector(({ topology }) => topology.isDiscovered);
   const clusterFlags = useSelector(({ cluster }) => cluster.options.clusterFlags);
   const { critical, type, ports, startMs, startAfter, backend } = service;
   return (
     <Section title={`About ${service.title}`}>
       <Note>{service.purpose}</Note>
-      <Field label="source">{isFound && withClusterFlags(DISCOVERED_NOTE, clusterFlags)}</Field>
+      <Field label="source">{isDiscovered && withClusterFlags(DISCOVERED_NOTE, clusterFlags)}</Field>
       <Field label="health">
         {service.checks.every(({ kind }) => kind === 'tcp') &&
           `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
@@ -131,7 +132,8 @@ export const AboutSection = ({ service }: Props) => {
       <ItemsField
         label="ports"
         items={ports.map(
-          ({ port, protocol, name }) => `${port}/${protocol}${isFound && name === 'open' ? '' : ` ${name}`}`,
+          ({ port, protocol, name }) =>
+            `${port}/${protocol}${isDiscovered && name === 'open' ? '' : ` ${name}`}`,
         )}
       />
       <Field label="quorum">
@@ -140,7 +142,7 @@ export const AboutSection = ({ service }: Props) => {
       </Field>
       <Field label="data">{service.dataDir}</Field>
       <Field label="start time">
-        {!isFound &&
+        {!isDiscovered &&
           `expected to be about ${Math.round(startMs / 1000)} s${startAfter === undefined ? '' : ` after ${startAfter}`}`}
       </Field>
       <Field label="stores in">{backend && `${backend.service}: ${backend.stores}`}</Field>
@@ -174,10 +176,8 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
       reason: text,
     };
   });
-  const [unlistedCount, healthyCount] = [
-    notableInstances.length - rows.length,
-    instances.length - notableInstances.length,
-  ];
+  const unlistedCount = notableInstances.length - rows.length;
+  const healthyCount = instances.length - notableInstances.length;
   return (
     <>
       <VerdictTable rows={rows} />

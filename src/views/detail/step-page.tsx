@@ -1,6 +1,6 @@
 /** The page of a first-boot step on one node: its state, what it waits for, and what waits for it. */
 
-import type { BootEntry } from '../../diagnose/first-boot/model.ts';
+import type { BootEntry } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -8,8 +8,8 @@ import { formatTook } from '../../model/text/durations.ts';
 import { requiredBy } from '../../model/topology/graph.ts';
 import type { Step } from '../../model/topology.ts';
 import { logOf } from '../../state/pane/log.ts';
-import { BOOT_VERDICTS, bootTone } from '../first-boot/boot-words.ts';
-import { Background, Field, Page, Section } from '../parts/page.tsx';
+import { BOOT_VERDICTS, bootTone } from '../first-boot/boot-labels.ts';
+import { Field, FullPageOnly, Page, Section } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Dependencies, ExcerptSection, Title, type VerdictRow } from './fields.tsx';
 import { LogSection } from './log-section.tsx';
@@ -22,10 +22,10 @@ const timeText = ({ elapsedMs, expectedMs }: BootEntry): string =>
     .filter((part) => part !== '')
     .join(', ');
 
-const rowOf = ({ name, state, words }: BootEntry): VerdictRow => ({
+const rowOf = ({ name, state, message }: BootEntry): VerdictRow => ({
   verdict: BOOT_VERDICTS[state],
   name,
-  reason: state === 'done' ? '' : words || state,
+  reason: state === 'done' ? '' : message || state,
 });
 
 type Props = {
@@ -51,13 +51,13 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
       }
     >
       <Field label="state" tone={entry.state === 'done' ? 'plain' : tone}>
-        {entry.words}
+        {entry.message}
       </Field>
       <Field label="took">{entry.elapsedMs !== undefined && timeText(entry)}</Field>
-      <Background>
+      <FullPageOnly>
         <Field label="name">{`${step.title}, a first-boot step`}</Field>
         <Field label="purpose">{step.does.join('\n')}</Field>
-      </Background>
+      </FullPageOnly>
       <Field label="unit">{`${step.unit}, type ${step.type}`}</Field>
       <LogSection title="Log" node={node} log={logOf(state, node, step.unit)} />
       <Section title="Dependencies">
@@ -70,9 +70,9 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
             .join(', ')}
         </Field>
       </Section>
-      <Background>
+      <FullPageOnly>
         <ExcerptSection excerpt={step.excerpt} />
-      </Background>
+      </FullPageOnly>
     </Page>
   );
 };

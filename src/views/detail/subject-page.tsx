@@ -6,22 +6,22 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { checkRouteOf, nodeByName } from '../../model/lookup.ts';
-import { refOf } from '../../model/resource-ref.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { bootOf } from '../../state/boot.ts';
-import { shownCluster } from '../../state/derived.ts';
+import { displayedCluster } from '../../state/derived.ts';
 import { roleText } from '../../state/roles.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
-import { type AppState, isOneHost, isThisHost, type ResourceId, shown } from '../../state/state.ts';
+import { type AppState, displayedData, isOneHost, isThisHost, type ResourceId } from '../../state/state.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
 import { Curves, hostCharts } from '../curves.tsx';
-import { Background, Field, Page, Section } from '../parts/page.tsx';
+import { Field, FullPageOnly, Page, Section } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Label } from '../parts/text.tsx';
 import { timeAxisText } from '../sparkline.ts';
-import { levelName } from '../tree/tree-words.ts';
+import { levelName } from '../tree/tree-text.ts';
 import { BootOrderSection } from './boot-order-section.tsx';
 import { CheckSection } from './check-section.tsx';
 import { EndpointsSection } from './endpoints-section.tsx';
@@ -38,14 +38,14 @@ import {
 } from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
 import { TableSections } from './table-sections.tsx';
-import { LinkTrouble, UnitSection } from './unit-section.tsx';
-import { AskedSection, ServiceWhySection, WhySection } from './why-section.tsx';
+import { SshProblem, UnitSection } from './unit-section.tsx';
+import { DiagnosticsSection, ServiceWhySection, WhySection } from './why-section.tsx';
 
 type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 
 /** A verdict from the first polls may be much older than the console, so its time ends in "or earlier". */
 const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string => {
-  const { nowMs, facts } = shown(state);
+  const { nowMs, facts } = displayedData(state);
   const clock = formatClock(sinceMs, state.timeZone);
   const isFromFirstPoll = verdict !== 'unknown' && sinceMs - facts.startedAtMs < state.options.firstPollMs;
   return isFromFirstPoll ? `${clock} or earlier` : `${clock}, for ${formatAge(nowMs - sinceMs)}`;
@@ -84,14 +84,14 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
       <UnitSection instance={instance} />
       <InstanceLogs instance={instance} />
       <TableSections />
-      <AskedSection instance={instance} />
+      <DiagnosticsSection instance={instance} />
       {service && (
         <>
           <DependsSection service={service} />
-          <Background>
+          <FullPageOnly>
             <StopSection instance={instance} />
             <ImpactSections service={service} />
-          </Background>
+          </FullPageOnly>
         </>
       )}
     </VerdictPage>
@@ -99,18 +99,18 @@ const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
 };
 
 const ServicePage = ({ service }: { readonly service: ServiceState }) => {
-  const { instances } = useSelector(shownCluster);
+  const { instances } = useSelector(displayedCluster);
   const topology = useSelector((state) => state.topology);
   const spec = serviceByName(topology, service.name);
   const level = !useSelector(isOneHost) && topology.levels.find(({ number }) => number === spec?.level);
   return (
     <VerdictPage name={spec?.title ?? service.name} subject={service}>
-      <Background>
+      <FullPageOnly>
         <Field label="name">{spec?.longName}</Field>
         <Field label="level">
           {level && `${level.number || ''} ${isUnnamedLevel(topology, level) ? '' : level.title}`.trim()}
         </Field>
-      </Background>
+      </FullPageOnly>
       <ServiceWhySection service={service} />
       <QuorumSection service={service} />
       <Section title="Nodes">
@@ -120,13 +120,13 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
         <>
           <TableSections />
           <DependsSection service={spec} />
-          <Background>
+          <FullPageOnly>
             <EndpointsSection service={spec} />
             <ImpactSections service={spec} />
             <FlowSection service={spec} />
             <AboutSection service={spec} />
             <ExcerptSection excerpt={spec.excerpt} />
-          </Background>
+          </FullPageOnly>
         </>
       )}
     </VerdictPage>
@@ -134,7 +134,7 @@ const ServicePage = ({ service }: { readonly service: ServiceState }) => {
 };
 
 const LevelPage = ({ level }: { readonly level: LevelState }) => {
-  const { services } = useSelector(shownCluster);
+  const { services } = useSelector(displayedCluster);
   const spec = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
   const rows = level.services
     .flatMap((name) => services.get(name) ?? [])
@@ -147,9 +147,9 @@ const LevelPage = ({ level }: { readonly level: LevelState }) => {
         </Title>
       }
     >
-      <Background>
+      <FullPageOnly>
         <Note>{spec?.description}</Note>
-      </Background>
+      </FullPageOnly>
       <Section title="Services">
         <VerdictTable rows={rows} />
       </Section>
@@ -163,8 +163,8 @@ const TALL_CURVES_FROM_ROWS = 34;
 const NodePage = ({ node }: { readonly node: NodeState }) => {
   const state = useAppState();
   const charts = hostCharts(state, node.name);
-  const { cluster, facts, nowMs } = shown(state);
-  const { name, link } = node;
+  const { cluster, facts, nowMs } = displayedData(state);
+  const { name, connection } = node;
   const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
   const instances = services.flatMap((service) => cluster.instances.get(instanceId(service, name)) ?? []);
   const snapshot = facts.units.get(name);
@@ -177,11 +177,15 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
       <Field label="address">{address}</Field>
       <Field label="tags">{tags.join(', ')}</Field>
       <Section title={isThisHost(state) ? 'Access' : 'ssh'}>
-        {link.state === 'up' && <Note>{`Connected for ${formatAge(nowMs - link.sinceMs)}.`}</Note>}
-        {(link.state === 'connecting' || link.state === 'failed') && <LinkTrouble link={link} />}
+        {connection.state === 'up' && (
+          <Note>{`Connected for ${formatAge(nowMs - connection.sinceMs)}.`}</Note>
+        )}
+        {(connection.state === 'connecting' || connection.state === 'failed') && (
+          <SshProblem connection={connection} />
+        )}
         <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
         <Field label="systemd">
-          {[snapshot?.systemdVersion, link.state === 'up' && snapshot?.systemState]
+          {[snapshot?.systemdVersion, connection.state === 'up' && snapshot?.systemState]
             .filter(Boolean)
             .join(', ')}
         </Field>
@@ -197,9 +201,9 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
           <Curves charts={charts} rows={state.ui.bodyRows >= TALL_CURVES_FROM_ROWS ? 6 : 2} />
         </Section>
       )}
-      <Background>
+      <FullPageOnly>
         <BootOrderSection node={name} />
-      </Background>
+      </FullPageOnly>
     </VerdictPage>
   );
 };
@@ -207,7 +211,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
 /** A node that only Prometheus knows, until ssh and its checks have answered. */
 const UnwatchedPage = ({ node }: { readonly node: string }) => (
   <Page title={<Title name={`Node ${node}`} />}>
-    <Field label="Prometheus">{fleetRowsOf(useAppState()).find((row) => row.node === node)?.words}</Field>
+    <Field label="Prometheus">{fleetRowsOf(useAppState()).find((row) => row.node === node)?.message}</Field>
     <Note>This node is watched directly from now on. Waiting for its first data …</Note>
   </Page>
 );
@@ -215,9 +219,9 @@ const UnwatchedPage = ({ node }: { readonly node: string }) => (
 /** The page of any subject, or a note if the subject no longer exists. */
 export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => {
   const state = useAppState();
-  const cluster = shownCluster(state);
-  const ref = refOf(id);
-  const instance = instanceOfSubject({ ...shown(state), cluster }, id);
+  const cluster = displayedCluster(state);
+  const ref = parseResourceRef(id);
+  const instance = instanceOfSubject({ ...displayedData(state), cluster }, id);
   if (instance) return <InstancePage instance={instance} />;
   if (ref?.kind === 'step') {
     const step = stepByName(state.topology, ref.step);

@@ -1,7 +1,7 @@
 /** Shows what systemd reports about an instance's unit, or why that is not known. */
 
 import { Fragment, type ReactElement } from 'react';
-import { contradiction } from '../../diagnose/health/unit-verdict.ts';
+import { unitContradictionOf } from '../../diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { memoryItems, resultText } from '../../diagnose/reasons/unit-end.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -11,27 +11,29 @@ import type { InstanceState, StepState } from '../../model/cluster.ts';
 import { loadFault, skipAdvice, unitNotes } from '../../model/load-faults.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
 import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
-import type { LinkState, NodeUnits, TriggerUnit, UnitFacts } from '../../model/observation.ts';
-import { formatAge, formatCpu, formatSize, plural } from '../../model/text/durations.ts';
+import type { NodeUnits, SshState, TriggerUnit, UnitFacts } from '../../model/observation.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { formatCpu, formatSize } from '../../model/text/quantities.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, systemctlText, unitsOf, userUnit } from '../../model/topology/service-units.ts';
 import {
   elapsedOnNode,
   hasFailed,
-  inService,
   isActivating,
-  isArmed,
-  isChosenAtBoot,
+  isEnabledOrDisabled,
   isIdle,
   isMissing,
   isRunning,
+  isTriggerActive,
   isUp,
   skippedBy,
   staysDown,
   unitIn,
-  wasDropped,
-} from '../../model/unit.ts';
-import { type AppState, shown } from '../../state/state.ts';
+  wasStartJobDropped,
+  withoutUnloadedUnits,
+} from '../../model/unit-state.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
 
@@ -48,7 +50,7 @@ const exitText = (unit: UnitFacts): string => {
 
 const bootText = ({ unitFile }: UnitFacts): readonly string[] => {
   if (!unitFile) return [];
-  return [isChosenAtBoot({ unitFile }) ? `${unitFile} at boot` : unitFile];
+  return [isEnabledOrDisabled({ unitFile }) ? `${unitFile} at boot` : unitFile];
 };
 
 /** Describes a step's fault: "exit 1 (exit-code)" and "5 restarts", or "waits for chainfire". */
@@ -78,7 +80,7 @@ const adviceFor = (unit: UnitFacts): string => {
   if (trigger !== undefined && isIdle(unit))
     return systemctlText('start', isUserUnit(unit.unit) ? userUnit(trigger.unit) : trigger.unit);
   if (skippedBy(unit) !== undefined) return skipAdvice(unit.unit);
-  return wasDropped(unit) ? DROPPED_START_ADVICE : '';
+  return wasStartJobDropped(unit) ? DROPPED_START_ADVICE : '';
 };
 
 /** The command that repairs a step; empty if something else must be repaired first, or if systemd retries by itself. */
@@ -103,10 +105,11 @@ const distanceFromNow = (
 /** "shop-backup.timer", "last 3 h ago", "next Fri 2026-12-25 02:00:00 UTC". */
 const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number): readonly string[] => {
   const { active = '', lastMs, nextMs, nextDate } = trigger;
-  const [last, next] = [distanceFromNow(lastMs, snapshot, nowMs), distanceFromNow(nextMs, snapshot, nowMs)];
+  const last = distanceFromNow(lastMs, snapshot, nowMs);
+  const next = distanceFromNow(nextMs, snapshot, nowMs);
   return [
     trigger.unit,
-    ...(isArmed(trigger) ? [] : [active]),
+    ...(isTriggerActive(trigger) ? [] : [active]),
     ...(last === '' ? [] : [`last ${last} ago`]),
     ...(nextDate === undefined ? [] : [`next ${nextDate}`]),
     ...(next === '' || nextDate !== undefined ? [] : [`next in ${next}`]),
@@ -122,11 +125,11 @@ const unusedUnitsText = (names: readonly string[]): string => {
   return `stopped and not enabled: ${[...names.slice(0, LISTED_UNITS_MAX), ...more].join(', ')}`;
 };
 
-const useNow = (): number => useSelector((state) => shown(state).nowMs);
+const useNow = (): number => useSelector((state) => displayedData(state).nowMs);
 
 /** Why ssh gives no facts, and what would help. */
-export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }): ReactElement => {
-  switch (link?.state) {
+export const SshProblem = ({ connection }: { readonly connection: SshState | undefined }): ReactElement => {
+  switch (connection?.state) {
     case undefined:
     case 'none':
       return <Note tone="faint">No ssh to this node: no data from systemd.</Note>;
@@ -137,8 +140,8 @@ export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }):
     case 'failed':
       return (
         <>
-          <Note tone="degraded">{`${isSystemdSilent(link) ? 'ssh works, but' : 'ssh fails:'} ${link.failure.detail}`}</Note>
-          <Note>{link.failure.remedy}</Note>
+          <Note tone="degraded">{`${isSystemdSilent(connection) ? 'ssh works, but' : 'ssh fails:'} ${connection.failure.detail}`}</Note>
+          <Note>{connection.failure.remedy}</Note>
         </>
       );
   }
@@ -155,7 +158,9 @@ const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
     .flatMap((step) => unitIn(snapshot, step.unit) ?? [])
     .map((unit, index) => {
       const faultyStep = unfinishedSteps.find((step) => step.unit === unit.unit);
-      const active = isMissing(unit) ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
+      const active = isMissing(unit)
+        ? 'not on this node'
+        : activeText(unit, snapshot, displayedData(state).nowMs);
       return (
         <Fragment key={unit.unit}>
           <ItemsField
@@ -187,7 +192,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
   const { left } = instance;
   const fault = loadFault(unit);
   const notes = [
-    instance.verdict === 'ok' ? reasonText(contradiction(unit)) : '',
+    instance.verdict === 'ok' ? reasonText(unitContradictionOf(unit)) : '',
     ...(fault === undefined ? unitNotes(unit) : []).map(({ advice }) => advice),
   ];
   return (
@@ -199,7 +204,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
         {left && `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}
       </Field>
       <Field label="load" tone="down">
-        {fault && `${fault.kind}: ${fault.words}`}
+        {fault && `${fault.kind}: ${fault.message}`}
       </Field>
       <Field label="repair" tone="strong">
         {adviceFor(unit)}
@@ -238,7 +243,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           key={trigger.unit}
           label={index === 0 ? 'started by' : ''}
           items={triggerItems(trigger, snapshot, nowMs)}
-          tone={isArmed(trigger) ? 'plain' : 'down'}
+          tone={isTriggerActive(trigger) ? 'plain' : 'down'}
         />
       ))}
       <Faults instance={instance} unit={unit} />
@@ -267,7 +272,7 @@ type UnitListProps = { readonly all: readonly UnitFacts[]; readonly snapshot: No
 /** One line for each unit of an instance that has several, those that are down first. */
 const UnitList = ({ all, snapshot }: UnitListProps) => {
   const nowMs = useNow();
-  const units = inService(all);
+  const units = withoutUnloadedUnits(all);
   const unusedNames = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
   const downUnits = units.filter(staysDown);
   const listedUnits = [...downUnits, ...units.filter((unit) => !staysDown(unit))].slice(
@@ -294,13 +299,13 @@ const UnitList = ({ all, snapshot }: UnitListProps) => {
 /** If the instance has several units, the one that decides its verdict is shown in full. */
 export const UnitSection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
-  const { facts } = shown(state);
+  const { facts } = displayedData(state);
   const snapshot = facts.units.get(instance.node);
   const { unit } = instance;
   if (unit === undefined || snapshot === undefined) {
     return (
       <Section title="Unit">
-        <LinkTrouble link={facts.links.get(instance.node)} />
+        <SshProblem connection={facts.connections.get(instance.node)} />
       </Section>
     );
   }

@@ -3,7 +3,7 @@
 import { Box } from 'ink';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
-import { chainThrough } from '../../diagnose/clues/evidence.ts';
+import { evidenceChainThrough } from '../../diagnose/clues/evidence.ts';
 import { gradeOf } from '../../diagnose/detectors/list.ts';
 import {
   evidenceText,
@@ -19,27 +19,27 @@ import type { InstanceState, ServiceState } from '../../model/cluster.ts';
 import { type Finding, hasSubject, instanceSubject } from '../../model/finding.ts';
 import { assessmentOf, causeOf, membersOf } from '../../model/lookup.ts';
 import { formatClock } from '../../model/text/durations.ts';
-import { type AppState, shown } from '../../state/state.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';
 
 const onsetText = (cause: Finding, state: AppState): string => {
-  const { changed } = cause;
+  const { changeInterval } = cause;
   const { timeZone } = state;
-  const { facts } = shown(state);
+  const { facts } = displayedData(state);
   return isAgeUnknown(cause, facts)
     ? `before ${formatClock(facts.startedAtMs, timeZone)}`
-    : `${formatClock((changed.fromMs + changed.toMs) / 2, timeZone)} ± ${uncertaintySeconds(changed)} s`;
+    : `${formatClock((changeInterval.fromMs + changeInterval.toMs) / 2, timeZone)} ± ${uncertaintySeconds(changeInterval)} s`;
 };
 
 /** Renders nothing for a healthy instance without a warning. */
 export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { because } = useTheme().symbols;
-  const { cluster } = shown(state);
-  const evidence = chainThrough(cluster, instance);
+  const { cluster } = displayedData(state);
+  const evidence = evidenceChainThrough(cluster, instance);
   // A root cause on its own would only repeat the instance's state.
-  const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
+  const chain = evidence.length === 1 && evidence[0]?.message === reasonText(instance.reason) ? [] : evidence;
   const finding = [causeOf(cluster, instance), ...cluster.warnings].find(
     (cause) => cause && hasSubject(cause, instanceSubject(instance)),
   );
@@ -71,20 +71,20 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
 
 /** On the page of a service: the chain through one of its instances, if slow or failing requests pass it. */
 export const ServiceWhySection = ({ service }: { readonly service: ServiceState }) => {
-  const { cluster } = shown(useAppState());
+  const { cluster } = displayedData(useAppState());
   const idsOnRequestPath = new Set(
     [...waitStates(assessmentOf(cluster))].flatMap(([{ id, verdict }, { delay }]) =>
       verdict === 'ok' || delay.source !== 'errors' ? id : [],
     ),
   );
   const instance = membersOf(cluster, service.name).find(
-    (member) => idsOnRequestPath.has(member.id) && chainThrough(cluster, member).length > 1,
+    (member) => idsOnRequestPath.has(member.id) && evidenceChainThrough(cluster, member).length > 1,
   );
   return instance ? <WhySection instance={instance} /> : null;
 };
 
-export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {
-  const rows = diagnosticsRows(instance, shown(useAppState()).cluster);
+export const DiagnosticsSection = ({ instance }: { readonly instance: InstanceState }) => {
+  const rows = diagnosticsRows(instance, displayedData(useAppState()).cluster);
   return rows.length === 0 ? null : (
     <Section title={`Diagnostics from ${instance.node}`}>
       {rows.map(([label, value]) => (

@@ -1,17 +1,17 @@
 /** The events view: every change of a verdict, and what operators did and changed, newest first. */
 
 import { blindSpotSentence } from '../../diagnose/blind-spots.ts';
-import { isAct } from '../../history/incident/act-events.ts';
+import { isOperatorActionEvent } from '../../history/incident/action-events.ts';
 import { isChange } from '../../history/incident/change-events.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { isFromJournal } from '../../logs/model.ts';
+import { isFromJournal } from '../../logs/log-types.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { isQueued } from '../../state/actions.ts';
 import { eventRowId, eventRowsOf, eventSubject, selectedEvent, selectedRollout } from '../../state/rows.ts';
-import { isOneHost, shown } from '../../state/state.ts';
+import { displayedData, isOneHost } from '../../state/state.ts';
 import { ActionPage } from '../actions/action-details.tsx';
 import { Region, Row, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
@@ -29,9 +29,9 @@ const ageText = (ageMs: number): string => (ageMs < 0 ? `+${formatAge(-ageMs)}` 
 /** The new verdict, and the old one if it differs. If they are equal, only the reason has changed. */
 const Change = ({ event }: { readonly event: ClusterEvent }) => {
   const { into, arrow } = useTheme().symbols;
-  if (isAct(event)) return <Label tone="key">{`${into} ${event.act.verb}`}</Label>;
+  if (isOperatorActionEvent(event)) return <Label tone="key">{`${into} ${event.action.verb}`}</Label>;
   if (isQueued(event)) return <Label tone="faint">{`${into} ${event.job.type}`}</Label>;
-  if (isChange(event)) return <Label tone="key">{`${into} ${event.change.word}`}</Label>;
+  if (isChange(event)) return <Label tone="key">{`${into} ${event.change.label}`}</Label>;
   const { to } = event;
   // A journal records only the state of units, so its events have no evaluated verdict.
   const hasVerdict = !isFromJournal(event);
@@ -51,7 +51,7 @@ const useEventColumns = (): Columns<ClusterEvent> => {
   const { arrow } = useTheme().symbols;
   const subjectColumns = Math.max(SUBJECT_MIN_COLUMNS, Math.floor(useViewport().columns / 5));
   const timeZone = useSelector((state) => state.timeZone);
-  const nowMs = useSelector((state) => shown(state).nowMs);
+  const nowMs = useSelector((state) => displayedData(state).nowMs);
   const hasOneHost = useSelector(isOneHost);
   const time = (event: ClusterEvent): string => (isQueued(event) ? 'now' : formatClock(event.atMs, timeZone));
   return [
@@ -66,7 +66,11 @@ const useEventColumns = (): Columns<ClusterEvent> => {
     },
     { title: 'WHAT', width: subjectColumns, cell: (event) => eventSubject(event, hasOneHost) },
     { title: 'CHANGE', width: 12 + arrow.length, gap: 0, cell: (event) => <Change event={event} /> },
-    { title: 'WHY', tone: (event) => (isAct(event) ? event.to : undefined), cell: ({ reason }) => reason },
+    {
+      title: 'WHY',
+      tone: (event) => (isOperatorActionEvent(event) ? event.to : undefined),
+      cell: ({ reason }) => reason,
+    },
   ];
 };
 
@@ -75,8 +79,8 @@ export const EventsView = () => {
   const columns = useEventColumns();
   const event = selectedEvent(state);
   const isRolloutSelected = selectedRollout(state) !== undefined;
-  const startTime = formatClock(shown(state).facts.startedAtMs, state.timeZone);
-  const blindSpot = blindSpotSentence({ ...state, facts: shown(state).facts }, 'changes');
+  const startTime = formatClock(displayedData(state).facts.startedAtMs, state.timeZone);
+  const blindSpot = blindSpotSentence({ ...state, facts: displayedData(state).facts }, 'changes');
   return (
     <>
       {blindSpot && (
@@ -87,8 +91,8 @@ export const EventsView = () => {
       <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>
         <EmptyList>{`No change since the start at ${startTime}.`}</EmptyList>
       </DataTable>
-      {!isRolloutSelected && event && isAct(event) && (
-        <Paragraph paddingX={1} flexShrink={0}>{`${event.act.what}: ${event.reason}`}</Paragraph>
+      {!isRolloutSelected && event && isOperatorActionEvent(event) && (
+        <Paragraph paddingX={1} flexShrink={0}>{`${event.action.description}: ${event.reason}`}</Paragraph>
       )}
       {isRolloutSelected && (
         <Stack height="55%">

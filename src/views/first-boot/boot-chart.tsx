@@ -1,5 +1,5 @@
 /** Draws one node's boot as a chart, with a bar on a time axis for each service or step. */
-import type { BootEntry, NodeBoot } from '../../diagnose/first-boot/model.ts';
+import type { BootEntry, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
@@ -10,7 +10,7 @@ import { List } from '../parts/list.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { BOOT_VERDICTS, bootTone, entryText } from './boot-words.ts';
+import { BOOT_VERDICTS, bootTone, entryText } from './boot-labels.ts';
 
 /** The time axis. It begins with the boot, and `ticksMs` are the times that get a label. */
 type Axis = {
@@ -116,7 +116,7 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
     Math.max(TICK_COLUMNS, columns - INDENT - nameWidth - STATUS_COLUMNS),
     boot.elapsedMs,
   );
-  const focusedEntry = problemOf(boot) ?? boot.at;
+  const focusedEntry = problemOf(boot) ?? boot.blockingEntry;
   return (
     <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))} flexShrink={1} overflow="hidden">
       <Row paddingLeft={1}>

@@ -3,21 +3,28 @@
  * The boot chain is the sequence of units that must start one after another before a node is ready.
  */
 
-import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { formatAge, formatTook } from '../../model/text/durations.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
-import { CALM_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
-import { bootOf, holderRow, isUnfolded, type MatrixRow, matrixRows, problemOf } from '../../state/boot.ts';
+import { STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
+import {
+  bootOf,
+  isUnfolded,
+  type MatrixRow,
+  matrixRows,
+  problemOf,
+  slowestNodeRowId,
+} from '../../state/boot.ts';
 import type { AppState } from '../../state/state.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { Row } from '../parts/boxes.tsx';
 import { type Column, type Columns, DataTable } from '../parts/data-table.tsx';
 import { Label, Span } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { BOOT_VERDICTS, bootTone } from './boot-words.ts';
+import { BOOT_VERDICTS, bootTone } from './boot-labels.ts';
 
 /** `names`: the services or steps that have a mark in the column. */
 type MatrixColumn = { readonly heading: string; readonly names: readonly string[] };
@@ -102,18 +109,18 @@ const problemText = (boot: NodeBoot): string | undefined => {
 /** Returns the most important note on a row: "the slowest node", "flashdns failed", "ready at 0:50", "120 ready". */
 const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const [boot] = nodes;
-  const { node, seen, earlier, entries, elapsedMs, snapshotAgeMs = 0 } = boot;
-  if (!seen) return 'no data yet';
+  const { node, hasSnapshot, isFromEarlierBoot, entries, elapsedMs, snapshotAgeMs = 0 } = boot;
+  if (!hasSnapshot) return 'no data yet';
   const problem = problemText(boot);
   if (kind !== 'node') return problem ?? `${nodes.filter(isReady).length} ready`;
   const { intervalMs, lag } = state.options;
   // A node that is ready is polled less often.
-  const slowPollMs = isReady(boot) ? CALM_INTERVAL_MS : 0;
+  const slowPollMs = isReady(boot) ? STABLE_INTERVAL_MS : 0;
   const staleAfterMs = slowPollMs + STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0);
   if (snapshotAgeMs > staleAfterMs) return `data ${formatAge(snapshotAgeMs)} old`;
-  if (holderRow(state) === nodeRowId(node)) return 'the slowest node';
+  if (slowestNodeRowId(state) === nodeRowId(node)) return 'the slowest node';
   if (problem !== undefined) return problem;
-  if (earlier && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
+  if (isFromEarlierBoot && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
   if (!isReady(boot)) return `${boot.done} of ${entries.length} done`;
   return boot.readyAfterMs === undefined ? 'ready' : `ready at ${formatTook(boot.readyAfterMs)}`;
 };
@@ -186,7 +193,7 @@ export const BootMatrix = () => {
       columns={table}
       items={rows}
       idOf={({ id }) => id}
-      isSnug
+      shrinksToFit
       minRows={minRows}
       isKept={(row) => row.kind === 'node' && isUnfolded(state, row)}
     />

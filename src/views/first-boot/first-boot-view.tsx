@@ -1,6 +1,6 @@
 /** The first-boot view: the cluster's progress, a matrix of all nodes, and the chart and log of one node. */
 
-import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/model.ts';
+import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { recordToShow } from '../../logs/deciding-line.ts';
@@ -11,15 +11,16 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { unitOn } from '../../model/lookup.ts';
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
-import { formatAge, formatElapsed, formatTook, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatAge, formatElapsed, formatTook } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { logOf } from '../../state/pane/log.ts';
+import { progressBannerOf } from '../../state/progress-banner.ts';
 import { selectedRow } from '../../state/rows.ts';
-import { type AppState, shown } from '../../state/state.ts';
-import { storyOf } from '../../state/story.ts';
-import { Progress } from '../frame/story.tsx';
+import { type AppState, displayedData } from '../../state/state.ts';
+import { Progress } from '../frame/progress-banner.tsx';
+import { logSkewMs, skewText } from '../log-format.ts';
 import { LogLines, MissingLog } from '../log-tail.tsx';
-import { logSkewMs, skewText } from '../log-words.ts';
 import { Region, Row } from '../parts/boxes.tsx';
 import { Field } from '../parts/page.tsx';
 import { Label } from '../parts/text.tsx';
@@ -32,7 +33,7 @@ type BootSummary = { readonly verdict: Verdict; readonly sentence: string; reado
 
 /** True if the entry that delays the boot has failed or was left behind, so that waiting will not help. */
 const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
-  const state = nodes.find((node) => node.node === heldBy?.node)?.at?.state;
+  const state = nodes.find((node) => node.node === heldBy?.node)?.blockingEntry?.state;
   return state === 'failed' || state === 'left-behind';
 };
 
@@ -41,8 +42,10 @@ const failedName = ({ heldBy }: BootProgress): string =>
 
 /** Says which units wait for the entry that has failed. */
 const waitingText = ({ nodes, heldBy }: BootProgress): string => {
-  const { at, entries = [] } = nodes.find(({ node }) => node === heldBy?.node) ?? {};
-  const waiting = entries.filter(({ name, waitsFor }) => waitsFor === at?.name && name !== 'ready');
+  const { blockingEntry, entries = [] } = nodes.find(({ node }) => node === heldBy?.node) ?? {};
+  const waiting = entries.filter(
+    ({ name, waitsFor }) => waitsFor === blockingEntry?.name && name !== 'ready',
+  );
   if (waiting.length === 0) return `No other unit waits for it, but ${heldBy?.node} is not ready without it.`;
   return `Waiting for it: ${sentenceList(waiting.map(({ name }) => name))}.`;
 };
@@ -51,7 +54,7 @@ const waitingText = ({ nodes, heldBy }: BootProgress): string => {
 const bootingSummary = (progress: BootProgress): BootSummary => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
-  const detail = heldBy === undefined ? '' : `Waiting for ${heldBy.words}`;
+  const detail = heldBy === undefined ? '' : `Waiting for ${heldBy.message}`;
   const timeLeft = etaMs === undefined ? '' : ` About ${formatElapsed(etaMs)} left.`;
   return isStuck(progress)
     ? {
@@ -64,8 +67,8 @@ const bootingSummary = (progress: BootProgress): BootSummary => {
 
 const unfinishedSummary = (progress: BootProgress): BootSummary => {
   const { done, total, heldBy, nodes } = progress;
-  const nodesWithoutData = nodes.filter((node) => !node.seen);
-  if (nodes.every((node) => !node.seen || node.at === undefined)) {
+  const nodesWithoutData = nodes.filter((node) => !node.hasSnapshot);
+  if (nodes.every((node) => !node.hasSnapshot || node.blockingEntry === undefined)) {
     const names = nodesWithoutData.map((node) => node.node);
     const sentence = `${nodes.length - nodesWithoutData.length} of ${nodes.length} nodes are ready.`;
     const nodesText = names.length > 3 ? plural(names.length, 'node') : names.join(', ');
@@ -75,13 +78,13 @@ const unfinishedSummary = (progress: BootProgress): BootSummary => {
   // Steps that start were done before: a restart stopped them, or they stopped along with a restarted unit.
   const count = `${total - done} of ${total} steps are ${verdict === 'down' ? 'not done' : 'starting again'}.`;
   const sentence = `The boot has ended${verdict === 'down' ? ', but' : ';'} ${count}`;
-  return { verdict, sentence, detail: heldBy?.words ?? '' };
+  return { verdict, sentence, detail: heldBy?.message ?? '' };
 };
 
 /** "3 d ago", for a boot that ended before the console started to watch. */
-const bootAgeText = ({ past, nodes }: BootProgress, nowMs: number): string => {
+const bootAgeText = ({ isLongPast, nodes }: BootProgress, nowMs: number): string => {
   const readyTimes = nodes.flatMap((node) => node.readyAtMs ?? []);
-  return past && readyTimes.length > 0 ? `, ${formatAge(nowMs - Math.max(...readyTimes))} ago` : '';
+  return isLongPast && readyTimes.length > 0 ? `, ${formatAge(nowMs - Math.max(...readyTimes))} ago` : '';
 };
 
 const delayText = ({ slowest }: BootProgress): string => {
@@ -93,7 +96,7 @@ const delayText = ({ slowest }: BootProgress): string => {
 
 const readySummary = (progress: BootProgress, nowMs: number): BootSummary => {
   const { nodes, tookMs } = progress;
-  const lastNode = nodes.find((node) => node.last)?.node;
+  const lastNode = nodes.find((node) => node.isLast)?.node;
   const readyText = `Ready${tookMs === undefined ? '' : ` after ${formatTook(tookMs)}`}${bootAgeText(progress, nowMs)}`;
   const sentence = lastNode === undefined ? `${readyText}.` : `${readyText}; ${lastNode} was the last node.`;
   return { verdict: 'ok', sentence, detail: delayText(progress) };
@@ -113,7 +116,7 @@ const bootSummary = (state: AppState): BootSummary => {
     case 'unfinished':
       return unfinishedSummary(progress);
     case 'ready':
-      return readySummary(progress, shown(state).nowMs);
+      return readySummary(progress, displayedData(state).nowMs);
   }
 };
 
@@ -157,11 +160,11 @@ const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
   const state = useAppState();
   const selected = useSelector(selectedRow);
   const { rows } = useViewport();
-  const entry = bootLines(state, boot).find(({ id }) => id === selected)?.entry ?? boot.at;
+  const entry = bootLines(state, boot).find(({ id }) => id === selected)?.entry ?? boot.blockingEntry;
   if (entry === undefined || entry.unit.endsWith('.target')) return null;
   const skewMs = logSkewMs(state, boot.node);
   const source = skewMs === 0 ? '' : `its clock is ${skewText(skewMs)}`;
-  const unit = unitOn(shown(state).cluster, boot.node, entry.unit);
+  const unit = unitOn(displayedData(state).cluster, boot.node, entry.unit);
   const lines = lastMessages(unit, logOf(state, boot.node, entry.unit), rows);
   return (
     <Field label="log" labelWidth={4}>
@@ -177,7 +180,7 @@ const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
 export const FirstBootView = () => {
   const state = useAppState();
   const boot = unfoldedBoot(state);
-  const isInHeader = storyOf(state)?.kind === 'boot';
+  const isInHeader = progressBannerOf(state)?.kind === 'boot';
   return (
     <>
       {!isInHeader && <Overview />}

@@ -3,14 +3,14 @@
  * group of nodes, and then the unhealthy nodes.
  */
 
-import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/model.ts';
+import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/fleet-types.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { fleetRowsOf } from '../../state/rows.ts';
-import { shown } from '../../state/state.ts';
+import { displayedData } from '../../state/state.ts';
 import { nodeRowId } from '../../state/subjects.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
@@ -133,9 +133,9 @@ const UnhealthyNodes = () => {
     },
     {
       title: `NOT HEALTHY: ${rows.length}`,
-      cell: ({ node, verdict, words }) => (
+      cell: ({ node, verdict, message }) => (
         <>
-          <Label tone={verdict}>{words}</Label>
+          <Label tone={verdict}>{message}</Label>
           {state.cluster.nodes.has(node) && <Cell tone="faint">{'  watched directly'}</Cell>}
         </>
       ),
@@ -146,7 +146,7 @@ const UnhealthyNodes = () => {
 
 /** Renders nothing until Prometheus has answered. */
 export const Fleet = () => {
-  const fleet = useSelector((state) => shown(state).fleet?.fleet);
+  const fleet = useSelector((state) => displayedData(state).fleet?.fleet);
   if (fleet === undefined) return null;
   return (
     <>

@@ -8,7 +8,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import type { NoticeTone } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Cell, Label, Span, TextInput } from '../parts/text.tsx';
-import { footerKeys, KEY_GAP, typedText } from './footer-words.ts';
+import { footerKeys, KEY_GAP, typedText } from './footer-keys.ts';
 
 const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
   info: 'plain',
@@ -23,11 +23,11 @@ export const Keys = ({ columns }: { readonly columns: number }) => {
   const keys = useDerived((state) => footerKeys(state, columns, ascii));
   return (
     <Label>
-      {keys.map(({ label, words, isOn }, index) => (
+      {keys.map(({ label, title, isEnabled }, index) => (
         <Fragment key={label}>
           {index > 0 && ' '.repeat(KEY_GAP)}
-          <Span tone={isOn ? 'key' : 'faint'} gap={words ? 1 : 0} text={label} />
-          <Span tone={isOn ? 'plain' : 'faint'} text={words} />
+          <Span tone={isEnabled ? 'key' : 'faint'} gap={title ? 1 : 0} text={label} />
+          <Span tone={isEnabled ? 'plain' : 'faint'} text={title} />
         </Fragment>
       ))}
     </Label>

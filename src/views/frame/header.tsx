@@ -1,7 +1,7 @@
 /** The top of the screen: what is wrong, what it means for users, why, and what to do first. */
 
 import { Box } from 'ink';
-import { wholeSentence } from '../../diagnose/summary/headline.ts';
+import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
 import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
 import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -9,23 +9,23 @@ import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
 import { hasOnlyAnomaly } from '../../model/finding.ts';
-import { pick } from '../../model/pick.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { blindSpotListOf } from '../../state/derived.ts';
-import { isOneHost, shown } from '../../state/state.ts';
-import { hasQuietHeader, storyOf, toldState } from '../../state/story.ts';
+import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
+import { displayedData, isOneHost } from '../../state/state.ts';
 import { Area, Bar, Row, Stack } from '../parts/boxes.tsx';
 import { Banner, Glyph, Statement } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
-import { TITLE_GAP, timeOf, titleOf, trafficFigures } from './header-words.ts';
+import { headerTimeOf, headerTitleOf, TITLE_GAP, trafficFigures } from './header-text.ts';
 import { HostFigures } from './host-figures.tsx';
-import { StoryLines } from './story.tsx';
+import { ProgressBannerLines } from './progress-banner.tsx';
 import { LABEL_COLUMNS, showsHostNote, summaryOf } from './summary.ts';
 
 const Time = () =>
-  useDerived(timeOf).map(([text, tone]) => (
+  useDerived(headerTimeOf).map(([text, tone]) => (
     <Cell key={text.replace(/\d/gu, '')} tone={tone}>
       {text}
     </Cell>
@@ -34,7 +34,7 @@ const Time = () =>
 const Title = ({ rows }: { readonly rows: number }) => {
   const { columns } = useViewport();
   const { bannerColumns, texts } = useDerived((state) =>
-    titleOf(state, columns, showsHostNote(state, columns, rows - 1)),
+    headerTitleOf(state, columns, showsHostNote(state, columns, rows - 1)),
   );
   return (
     <Row paddingX={1} columnGap={TITLE_GAP}>
@@ -71,7 +71,7 @@ const KEY_HINT_FROM_COLUMNS = 120;
 /** The verdict and the figures of a healthy cluster. The figures that do not fit wrap into a row that is hidden. */
 const QuietSummary = () => {
   const { verdict, sentence, users } = useDerived((state) =>
-    pick(shown(toldState(state)).cluster.headline, 'verdict', 'sentence', 'users'),
+    pick(displayedData(headerState(state)).cluster.headline, 'verdict', 'sentence', 'users'),
   );
   const figures = useDerived(trafficFigures);
   const blindSpots = useSelector((state) => blindSpotListOf(state).length);
@@ -95,10 +95,12 @@ const QuietSummary = () => {
 
 const Summary = ({ rows }: { readonly rows: number }) => {
   const { columns } = useViewport();
-  const verdict = useSelector((state) => shown(toldState(state)).cluster.headline.verdict);
-  const isAnomaly = useSelector((state) => hasOnlyAnomaly(shown(toldState(state)).cluster.findings));
+  const verdict = useSelector((state) => displayedData(headerState(state)).cluster.headline.verdict);
+  const isAnomaly = useSelector((state) =>
+    hasOnlyAnomaly(displayedData(headerState(state)).cluster.findings),
+  );
   const { sentence, users, notes, spareRows } = useDerived((state) =>
-    summaryOf(toldState(state), columns, rows),
+    summaryOf(headerState(state), columns, rows),
   );
   return (
     <>
@@ -126,9 +128,9 @@ const Summary = ({ rows }: { readonly rows: number }) => {
 };
 
 const LiveSummary = ({ rows }: { readonly rows: number }) => {
-  const hasProgressBanner = useSelector((state) => storyOf(state) !== undefined);
+  const hasProgressBanner = useSelector((state) => progressBannerOf(state) !== undefined);
   if (useSelector(hasQuietHeader)) return <QuietSummary />;
-  return hasProgressBanner ? <StoryLines /> : <Summary rows={rows} />;
+  return hasProgressBanner ? <ProgressBannerLines /> : <Summary rows={rows} />;
 };
 
 /** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */
@@ -145,8 +147,8 @@ export const TinyScreen = () => {
   const { columns, rows } = useViewport();
   return (
     <Stack>
-      {headline.here !== undefined && <Paragraph tone="strong">{headline.here}</Paragraph>}
-      <Statement verdict={headline.verdict}>{wholeSentence(headline)}</Statement>
+      {headline.localProblem !== undefined && <Paragraph tone="strong">{headline.localProblem}</Paragraph>}
+      <Statement verdict={headline.verdict}>{sentenceWithCauseNote(headline)}</Statement>
       <Banner maxWidth={columns} />
       <Label tone="faint">{`${columns}x${rows} is too small: ${MIN_COLUMNS}x${MIN_ROWS} at least`}</Label>
     </Stack>

@@ -9,16 +9,16 @@ import { useAppState, useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { singleActionOf } from '../../model/actions/rollouts.ts';
 import { openRollouts } from '../../state/actions.ts';
-import type { ConfigStatus, Present } from '../../state/state.ts';
-import { hasQuietHeader } from '../../state/story.ts';
-import { hasActionStatus, summarize } from '../actions/action-list.ts';
-import { configStatusText } from '../config-words.ts';
+import { hasQuietHeader } from '../../state/progress-banner.ts';
+import type { ConfigStatus, LiveStatus } from '../../state/state.ts';
+import { hasActionStatus, summarizeRollout } from '../actions/rollout-summary.ts';
+import { configStatusText } from '../config-status.ts';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { interruptedSentence } from './footer-words.ts';
+import { interruptedSentence } from './footer-keys.ts';
 import { quietNotesOf } from './summary.ts';
 
 /** Columns of the glyph and of the rule's ends. */
@@ -33,7 +33,14 @@ export const ActionStatus = () => {
   const [rollout, ...otherRollouts] = openRollouts(state);
   if (rollout === undefined || !hasActionStatus(state)) return null;
 
-  const { verdict, name, progress, tone, endedAtMs, words: fullText } = summarize(rollout, state.nowMs);
+  const {
+    verdict,
+    name,
+    progress,
+    tone,
+    endedAtMs,
+    message: fullText,
+  } = summarizeRollout(rollout, state.nowMs);
   // The command is not repeated: it was in the confirmation, and is on the action's page.
   const statusText = singleActionOf(rollout)?.phase === 'running' ? 'command running' : fullText;
   const moreHint = otherRollouts.length > 0 && `+${otherRollouts.length} more`;
@@ -96,7 +103,7 @@ const ConfigLine = ({ status }: { readonly status: ConfigStatus }) => (
 );
 
 /** While the past is shown, this line has the live status and the key that returns to the present. */
-const LiveStatusLine = ({ verdict, sentence }: Present) => (
+const LiveStatusLine = ({ verdict, sentence }: LiveStatus) => (
   <Rule right={<KeyHint command="now">returns</KeyHint>}>
     <Box columnGap={1}>
       <Cell tone="faint">now</Cell>
@@ -135,7 +142,8 @@ const NoteLine = () => {
 
 /** Renders only a rule if there is nothing to report. */
 export const StatusLines = () => {
-  const [config, liveStatus] = [useSelector((state) => state.config), useSelector((state) => state.now)];
+  const config = useSelector((state) => state.config);
+  const liveStatus = useSelector((state) => state.liveStatus);
   const hasAction = useSelector(hasActionStatus);
   const hasNote = useSelector((state) => hasQuietHeader(state) && quietNotesOf(state).length > 0);
   if (config === undefined && liveStatus === undefined && !hasAction && !hasNote) return <HintRule />;

@@ -5,15 +5,15 @@
 
 import type { Clue } from '../../diagnose/clues/clues.ts';
 import { blamesChange } from '../../diagnose/clues/clues.ts';
-import { wholeSentence } from '../../diagnose/summary/headline.ts';
+import { sentenceWithCauseNote } from '../../diagnose/summary/headline.ts';
 import type { CauseParts, Cluster } from '../../model/cluster.ts';
-import { maintenanceLines } from '../../model/maintenance.ts';
+import { maintenanceLines } from '../../model/maintenance-windows.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { firstCluesOf, nextStepsOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
-import { type AppState, shown } from '../../state/state.ts';
-import { hasQuietHeader, storyOf, toldState } from '../../state/story.ts';
+import { hasQuietHeader, headerState, progressBannerOf } from '../../state/progress-banner.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import { rebootReasonOf } from '../../state/versions.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
 
@@ -76,11 +76,11 @@ const moreText = (count: number): string => (count > 0 ? ` · +${count} more` : 
 const DETAILS = ['first seen', 'unit state', 'age'] as const;
 
 const causeText = (
-  { where, why, log, age, isOlder }: CauseParts,
+  { where, why, log, age, predatesConsole }: CauseParts,
   details: readonly (typeof DETAILS)[number][],
 ): string => {
   const state = log === undefined || details.includes('unit state') ? why : '';
-  const since = `${details.includes('first seen') && !isOlder ? 'first seen ' : ''}${age} ago`;
+  const since = `${details.includes('first seen') && !predatesConsole ? 'first seen ' : ''}${age} ago`;
   return joinWithDots(where, [state, log].filter(Boolean).join(': '), details.includes('age') ? since : '');
 };
 
@@ -102,8 +102,8 @@ const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
 
 /** Describes the last incident and the key that shows it, because operators often arrive after it has ended. */
 const earlierIncidentNotes = (state: AppState): readonly Item[] => {
-  if (state.earlier === undefined) return [];
-  const { fromMs, toMs, sentence } = state.earlier;
+  if (state.earlierIncident === undefined) return [];
+  const { fromMs, toMs, sentence } = state.earlierIncident;
   const key = keyLabel(state, 'beginning');
   const text = `${formatClock(fromMs, state.timeZone)} for ${formatAge(toMs - fromMs)}: ${sentence}`;
   return [{ label: 'earlier', text, end: key && ` Type ${key}` }];
@@ -111,7 +111,7 @@ const earlierIncidentNotes = (state: AppState): readonly Item[] => {
 
 /** The notes of a headline that lists no causes. */
 const headlineNotesOf = (state: AppState): readonly Item[] => {
-  const { verdict, headline } = shown(state).cluster;
+  const { verdict, headline } = displayedData(state).cluster;
   const { causes, cause, remedy, causeLabel = 'note' } = headline;
   if (causes !== undefined) return [];
   // Without services, the tree has space for the whole remedy, and shows it.
@@ -124,15 +124,15 @@ const headlineNotesOf = (state: AppState): readonly Item[] => {
 
 /** Returns notes on the first `max` maintenance entries, and on a problem of this host. */
 const maintenanceAndHostNotes = (state: AppState, max: number): readonly Item[] => {
-  const { cluster } = shown(state);
-  const { here } = cluster.headline;
+  const { cluster } = displayedData(state);
+  const { localProblem } = cluster.headline;
   const maintenanceTexts = maintenanceLines(cluster, state.timeZone);
   const notes = maintenanceTexts.slice(0, max).map((text, index) => ({
     label: 'note',
     text,
     end: index === max - 1 ? moreText(maintenanceTexts.length - max) : '',
   }));
-  return here === undefined ? notes : [...notes, { label: 'note', text: here }];
+  return localProblem === undefined ? notes : [...notes, { label: 'note', text: localProblem }];
 };
 
 const quotesFirst = (clues: readonly Clue[]): readonly Clue[] =>
@@ -165,7 +165,7 @@ const fittingCauses = (
 
 /** Gives rows to the causes, and reserves one for the next repair step, which another component draws. */
 const placeCausesAndStep = (state: AppState, budget: RowBudget) => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   // Without a known cause, the evidence matters more than further symptoms and than a step.
   const isEvidenceFirst = cluster.headline.isUnexplained === true && firstCluesOf(state).length > 0;
   const hasStep =
@@ -188,12 +188,12 @@ const QUOTE_SCREEN_WIDTHS = 1.5;
 
 /** Creates the items of the summary, and gives them their rows. The statements are in the order of importance. */
 const allocateRows = (state: AppState, columns: number, rows: number) => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   const budget = createRowBudget(columns, rows);
   const clues = firstCluesOf(state);
   const hasChange = blamesChange(cluster, clues.slice(0, 2));
-  const sentence: Item = { text: wholeSentence(cluster.headline, hasChange && rows > 4) };
-  const impact: Item = { text: cluster.headline.users ?? cluster.headline.depth ?? '' };
+  const sentence: Item = { text: sentenceWithCauseNote(cluster.headline, hasChange && rows > 4) };
+  const impact: Item = { text: cluster.headline.users ?? cluster.headline.evidenceLimits ?? '' };
   budget.place(sentence);
   if (impact.text !== '') budget.place(impact);
 
@@ -235,7 +235,7 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
     lines: budget.linesOf(item, text),
   });
   const causeNotes = causes.map((cause) => {
-    const isNamedAbove = isStepInHeadline(cause.parts, shown(state).cluster);
+    const isNamedAbove = isStepInHeadline(cause.parts, displayedData(state).cluster);
     const fittedText = fittedCause(cause.parts, isNamedAbove, (text) => budget.fits(cause, text));
     return labelledLines(cause, fittedText);
   });
@@ -254,12 +254,12 @@ export const summaryOf = (state: AppState, columns: number, rows: number): Summa
 
 /** Whether the note about a problem of this host is on the screen, in a summary of this size or below the view. */
 export const showsHostNote = (state: AppState, columns: number, rows: number): boolean => {
-  const { here } = shown(state).cluster.headline;
-  if (here === undefined || storyOf(state) !== undefined) return false;
+  const { localProblem } = displayedData(state).cluster.headline;
+  if (localProblem === undefined || progressBannerOf(state) !== undefined) return false;
   return (
     hasQuietHeader(state) ||
-    summaryOf(toldState(state), columns, rows).notes.some(({ lines }) =>
-      lines[0]?.startsWith(here.slice(0, READABLE_COLUMNS)),
+    summaryOf(headerState(state), columns, rows).notes.some(({ lines }) =>
+      lines[0]?.startsWith(localProblem.slice(0, READABLE_COLUMNS)),
     )
   );
 };
@@ -271,15 +271,20 @@ const rebootNotes = (state: AppState): readonly string[] => {
 
 /** The notes that change no verdict, the most important first. What discovery has not found is a blind spot instead. */
 export const quietNotesOf = (state: AppState): readonly Item[] => {
-  const { cluster } = shown(state);
-  const { here, cause, verdict } = cluster.headline;
+  const { cluster } = displayedData(state);
+  const { localProblem, cause, verdict } = cluster.headline;
   // Before the first verdict, a refused connection may only mean that the node is booting.
   const isWaiting = verdict === 'unknown' && hasQuietHeader(state);
   const notices = cluster.findings.flatMap(({ role, kind, summary }) =>
     role === 'notice' && kind !== 'not-found' && !isWaiting ? summary : [],
   );
   // The note of a headline from Prometheus belongs to no finding.
-  const texts = [here, ...maintenanceLines(cluster, state.timeZone), ...notices, state.fleet && cause];
+  const texts = [
+    localProblem,
+    ...maintenanceLines(cluster, state.timeZone),
+    ...notices,
+    state.fleet && cause,
+  ];
   const asNote = (text: string | undefined) => (text === undefined ? [] : { label: 'note', text });
   return [
     ...[...new Set(texts)].flatMap(asNote),

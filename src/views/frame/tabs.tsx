@@ -4,7 +4,7 @@ import type { Theme } from '../../hooks/screen/theme.ts';
 import { useDerived, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { plural } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { bindingLabel, bindingsOf } from '../../state/keys/bindings.ts';
 import { MAIN_VIEW_SPECS } from '../../state/main-views.ts';
 import { type AppState, topFrame } from '../../state/state.ts';

@@ -5,7 +5,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { problemLine } from '../../model/problem.ts';
+import { problemLine } from '../../model/config-problem.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import {
   availability,

@@ -1,6 +1,6 @@
 /** The table of capabilities: what users can and cannot do, why, and what limits the damage. */
 
-import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
+import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
@@ -12,7 +12,7 @@ import { Field } from '../parts/page.tsx';
 import { Glyph, Statement } from '../parts/status.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 import { clipAtClause, width } from '../text.ts';
-import { CAPABILITY_VERDICTS } from '../verdict-words.ts';
+import { CAPABILITY_VERDICTS } from '../verdict-labels.ts';
 
 const STATE_COLUMNS = 9;
 /** The mark, its gap, and the left margin of the page. */
@@ -60,13 +60,13 @@ const useColumns = (): Columns<CapabilityState> => {
       title: 'STATE',
       width: STATE_COLUMNS - 1,
       tone: ({ state }) => stateTone(state),
-      cell: ({ state }) => capabilityWord(state),
+      cell: ({ state }) => capabilityLabel(state),
     },
     {
       title: 'CAUSE',
       width: causeColumns,
       cell: ({ causes, isDerived }) => {
-        const text = causes.map(({ service, words }) => `${titleOf(service)}: ${words}`).join(' · ');
+        const text = causes.map(({ service, message }) => `${titleOf(service)}: ${message}`).join(' · ');
         const mark = isDerived ? ' (derived)' : '';
         return `${clipAtClause(text, Math.max(0, causeColumns - width(mark)))}${mark}`;
       },
@@ -86,7 +86,7 @@ const Summary = () => {
   const [worst] = states;
   if (worst === undefined) return <Label tone="strong">No capabilities are described.</Label>;
   const counts = states.map(
-    (state) => `${groups.get(state)?.length} ${state === 'works' ? 'work' : capabilityWord(state)}`,
+    (state) => `${groups.get(state)?.length} ${state === 'works' ? 'work' : capabilityLabel(state)}`,
   );
   const text = worst === 'works' ? `All ${groups.get(worst)?.length} capabilities work.` : counts.join(', ');
   return <Statement verdict={CAPABILITY_VERDICTS[worst]}>{text}</Statement>;
@@ -129,7 +129,7 @@ export const CapabilityTable = ({ isFolded }: { readonly isFolded: boolean }) =>
         {foldedStates.map((status) => (
           <Field
             key={status}
-            label={`${glyph(CAPABILITY_VERDICTS[status])} ${capabilityWord(status)}`}
+            label={`${glyph(CAPABILITY_VERDICTS[status])} ${capabilityLabel(status)}`}
             labelWidth={STATE_COLUMNS + 2}
             labelTone={CAPABILITY_VERDICTS[status]}
           >

@@ -6,7 +6,7 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { requestPathOf } from '../../state/derived.ts';
 import { Region, Stack } from '../parts/boxes.tsx';
 import { Field, Page } from '../parts/page.tsx';
@@ -21,15 +21,15 @@ const OTHER_ROWS = 6;
 const NOTES_FROM_ROWS = 19;
 
 /** Says what still works on both sides of the point where a request fails. */
-const PathNotes = ({ path: { meanwhile, behind, diesAt } }: { readonly path: RequestPath }) => {
+const PathNotes = ({ path: { fallbacks, workingDownstream, failsAt } }: { readonly path: RequestPath }) => {
   const titleOf = useServiceTitle();
-  const unreached = `The request does not reach ${sentenceList(behind.map(titleOf))}.`;
+  const unreached = `The request does not reach ${sentenceList(workingDownstream.map(titleOf))}.`;
   return (
     <Stack marginTop={1}>
       <Field label="mitigation">
-        {meanwhile.map(({ service, text }) => `${titleOf(service)}: ${text}.`).join(' ')}
+        {fallbacks.map(({ service, text }) => `${titleOf(service)}: ${text}.`).join(' ')}
       </Field>
-      <Field label="later steps">{diesAt !== undefined && behind.length > 0 && unreached}</Field>
+      <Field label="later steps">{failsAt !== undefined && workingDownstream.length > 0 && unreached}</Field>
     </Stack>
   );
 };

@@ -1,12 +1,12 @@
 /** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
 
-import { evictedOf } from '../../logs/buffer.ts';
-import { type LogRow, WARNING } from '../../logs/model.ts';
+import { evictedRowCount } from '../../logs/buffer.ts';
+import { type LogRow, WARNING } from '../../logs/log-types.ts';
 import { priorityLabel, readableText } from '../../logs/text.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { type TimeZone, wallMs } from '../../model/text/time-zone.ts';
-import { footIndex, type LogsState, logRows } from '../../state/logs/state.ts';
+import { bottomRowIndex, type LogsState, logRows } from '../../state/logs/state.ts';
 import { clip, width, wrap } from '../text.ts';
 
 const NODE_MAX_COLUMNS = 12;
@@ -75,7 +75,7 @@ type PageRow = {
 
 const headingAt = (logs: LogsState, index: number, { timeZone }: LogFormat): string | undefined => {
   if (index === 0) {
-    const evicted = evictedOf(logs.held ?? logs.buffer);
+    const evicted = evictedRowCount(logs.pausedBuffer ?? logs.buffer);
     return evicted > 0 ? `${evicted} older lines are no longer kept` : undefined;
   }
   const [previousRow, row] = logRows(logs).slice(index - 1, index + 1);
@@ -108,7 +108,7 @@ type LogPage = {
 
 /** The rows up to the last visible one. At the start of the log, the rows after it fill the rest. */
 export const logPage = (logs: LogsState, format: LogFormat, height: number): LogPage => {
-  const endIndex = footIndex(logs);
+  const endIndex = bottomRowIndex(logs);
   const above = collectRows(logs, format, endIndex - 1, -1, height);
   const below = collectRows(logs, format, endIndex, 1, above.free);
   return { rows: [...above.rows.toReversed(), ...below.rows], overhang: Math.max(0, -above.free) };

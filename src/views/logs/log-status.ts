@@ -1,14 +1,14 @@
 /** Describes the state of a log: what is read, what is filtered, and what is missing. */
 
 import type { Tone } from '../../hooks/screen/theme.ts';
-import { shedOf } from '../../logs/buffer.ts';
+import { droppedLineCount } from '../../logs/buffer.ts';
 import { EVERY_PRIORITY, filterRows } from '../../logs/filter-rows.ts';
-import { SEARCH_HOURS } from '../../logs/model.ts';
+import { SEARCH_HOURS } from '../../logs/log-types.ts';
 import { priorityLabel } from '../../logs/text.ts';
-import { plural } from '../../model/text/durations.ts';
-import { footIndex, type LogsState, logRows, newSince } from '../../state/logs/state.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { bottomRowIndex, type LogsState, linesSincePause, logRows } from '../../state/logs/state.ts';
 import type { AppState } from '../../state/state.ts';
-import { clockNotes, type LogNote } from '../log-words.ts';
+import { clockNotes, type LogNote } from '../log-format.ts';
 import { dayOf } from './log-page.ts';
 
 const NODE_NOTES_MAX = 3;
@@ -57,8 +57,8 @@ const readingStatusFlag = (logs: LogsState): LogFlag => {
   if (logs.mode === 'search') return searchProgressFlag(logs);
   const states = sourceStates(logs);
   const isComplete = states.every((state) => state === 'read');
-  if (logs.held !== undefined && !isComplete) {
-    const newLines = newSince(logs);
+  if (logs.pausedBuffer !== undefined && !isComplete) {
+    const newLines = linesSincePause(logs);
     return { text: newLines > 0 ? `paused, ${newLines} new` : 'paused', tone: 'degraded' };
   }
   if (logs.mode !== 'previous' && logs.mode !== 'earlier') return followingFlag(logs);
@@ -68,18 +68,18 @@ const readingStatusFlag = (logs: LogsState): LogFlag => {
     : { text: 'could not be read', tone: 'degraded' };
 };
 
-const searchText = ({ subject, search, held, buffer, priority, onlyFound }: LogsState): string => {
+const searchText = ({ subject, search, pausedBuffer, buffer, priority, onlyMatches }: LogsState): string => {
   if (search.text === '' || search.text === subject.text) return '';
-  const { rows } = held ?? buffer;
+  const { rows } = pausedBuffer ?? buffer;
   const { length } = filterRows(rows, { priority, search: search.text, isOnly: true });
-  return `${onlyFound ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}`;
+  return `${onlyMatches ? 'only ' : ''}/${search.text}: ${plural(length, 'line')}`;
 };
 
 /** Returns the flags in the log's title row. The date of the last visible row is included unless it is today. */
 export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readonly LogFlag[] => {
   const { priority } = logs;
-  const dropped = shedOf(logs.buffer);
-  const lastVisibleRow = logRows(logs)[footIndex(logs) - 1];
+  const dropped = droppedLineCount(logs.buffer);
+  const lastVisibleRow = logRows(logs)[bottomRowIndex(logs) - 1];
   const day = lastVisibleRow?.kind === 'line' ? dayOf(lastVisibleRow.line.atMs, timeZone) : '';
   const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
   const flags: readonly LogFlag[] = [
@@ -95,15 +95,17 @@ export const logFlags = ({ nowMs, timeZone }: AppState, logs: LogsState): readon
 
 /** Returns notes on nodes whose log is missing, whose clock is off, or whose search results were truncated. */
 export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogNote[] => {
-  const failureNotes = [...sources].flatMap(([about, source]): LogNote[] => {
+  const failureNotes = [...sources].flatMap(([subject, source]): LogNote[] => {
     if (source.state !== 'failed') return [];
     const remedy = source.remedy === '' ? '' : `; ${source.remedy}`;
-    return [{ about, words: `${source.detail}${remedy}`, tone: 'degraded' }];
+    return [{ subject, message: `${source.detail}${remedy}`, tone: 'degraded' }];
   });
-  const noLogNotes = subject.without.map((about): LogNote => ({ about, words: subject.why, tone: 'faint' }));
-  const clockSkewNotes = [...buffer.tallies].flatMap(([about, { skewMs }]) => clockNotes(about, skewMs));
+  const noLogNotes = subject.skippedNodes.map(
+    (about): LogNote => ({ subject: about, message: subject.why, tone: 'faint' }),
+  );
+  const clockSkewNotes = [...buffer.tallies].flatMap(([subject, { skewMs }]) => clockNotes(subject, skewMs));
   const truncatedNodes = [...sources]
-    .filter(([, source]) => source.state === 'read' && source.isCut)
+    .filter(([, source]) => source.state === 'read' && source.isTruncated)
     .map(([node]) => node);
   const about = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
   const nodeNotes = [...failureNotes, ...noLogNotes, ...clockSkewNotes];
@@ -111,14 +113,14 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
   return [
     ...nodeNotes.slice(0, omittedCount === 1 ? NODE_NOTES_MAX + 1 : NODE_NOTES_MAX),
     ...(omittedCount > 1
-      ? [{ about: `+${omittedCount}`, words: 'more nodes like these', tone: 'faint' as const }]
+      ? [{ subject: `+${omittedCount}`, message: 'more nodes like these', tone: 'faint' as const }]
       : []),
-    ...(about === undefined ? [] : [{ about, words: TRUNCATED_NOTE, tone: 'degraded' as const }]),
+    ...(about === undefined ? [] : [{ subject: about, message: TRUNCATED_NOTE, tone: 'degraded' as const }]),
   ];
 };
 
 export const emptyText = (logs: LogsState): string => {
-  const { rows } = logs.held ?? logs.buffer;
+  const { rows } = logs.pausedBuffer ?? logs.buffer;
   if (rows.length > 0 && logRows(logs).length === 0) {
     return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }
@@ -128,7 +130,7 @@ export const emptyText = (logs: LogsState): string => {
   if (logs.mode === 'search') {
     if (states.includes('opening')) return 'The nodes are searching …';
     if (!states.includes('read')) return 'No journal was searched in full.';
-    const isComplete = !states.includes('failed') && logs.subject.without.length === 0;
+    const isComplete = !states.includes('failed') && logs.subject.skippedNodes.length === 0;
     return isComplete ? 'No line matches.' : 'No line matches on the other nodes.';
   }
   if (states.includes('opening')) return 'Opening the journal …';

@@ -7,15 +7,16 @@ import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { placesOf } from '../../logs/filter-rows.ts';
-import { WARNING } from '../../logs/model.ts';
+import { matchRanges } from '../../logs/filter-rows.ts';
+import { WARNING } from '../../logs/log-types.ts';
 import { markText } from '../../logs/text.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
-import { formatClock, plural } from '../../model/text/durations.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import type { LogsState } from '../../state/logs/state.ts';
-import { LogRemark } from '../log-tail.tsx';
-import { logTone } from '../log-words.ts';
+import { logTone } from '../log-format.ts';
+import { LogNoteField } from '../log-tail.tsx';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { Cell, Highlight, Label, Paragraph } from '../parts/text.tsx';
 import {
@@ -44,10 +45,10 @@ type LogRowProps = LogFormat & {
   readonly line: LogLine;
   readonly search: string;
   /** True if this line is the current match of the search. */
-  readonly isFound: boolean;
+  readonly isMatch: boolean;
 };
 
-const LogRow = memo(({ node, line, search, isFound, ...format }: LogRowProps) => {
+const LogRow = memo(({ node, line, search, isMatch, ...format }: LogRowProps) => {
   const { cursor } = useTheme().symbols;
   const { timeZone, hasMillis, nodeWidth, unitWidth } = format;
   const fitted = fittedText(line, format).join('\n');
@@ -57,7 +58,7 @@ const LogRow = memo(({ node, line, search, isFound, ...format }: LogRowProps) =>
   return (
     <Box flexShrink={0}>
       <Cell tone="key" width={1}>
-        {isFound && cursor}
+        {isMatch && cursor}
       </Cell>
       <Cell tone="faint" marginRight={1}>
         {formatClock(line.atMs, timeZone)}
@@ -75,7 +76,7 @@ const LogRow = memo(({ node, line, search, isFound, ...format }: LogRowProps) =>
       )}
       <Cell tone={toneOf(line)}>
         {fitted.slice(0, start)}
-        <Highlight ranges={placesOf(text, search)} tone="cursor">
+        <Highlight ranges={matchRanges(text, search)} tone="cursor">
           {text}
         </Highlight>
       </Cell>
@@ -133,7 +134,7 @@ const VisibleLines = ({ logs }: Props) => {
               node={row.node}
               line={row.line}
               search={logs.search.text}
-              isFound={row.seq === logs.found}
+              isMatch={row.seq === logs.matchSeq}
               {...format}
             />
           )}
@@ -151,12 +152,12 @@ export const LogsView = () => {
       <LogHead logs={logs} />
       {logNotes(logs).map((note) => (
         <Stack
-          key={`${note.about} ${note.words}`}
+          key={`${note.subject} ${note.message}`}
           paddingRight={1}
           maxHeight={NOTE_MAX_ROWS}
           overflowY="hidden"
         >
-          <LogRemark {...note} />
+          <LogNoteField {...note} />
         </Stack>
       ))}
       <Region minHeight={1}>

@@ -7,17 +7,17 @@ import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { causeOf, instanceAt } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
-import { freshPoll } from '../../model/unit.ts';
+import { snapshotIfFresh } from '../../model/unit-state.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
 import { roleText } from '../../state/roles.ts';
-import { type AppState, isThisHost, shown, topFrame } from '../../state/state.ts';
+import { type AppState, displayedData, isThisHost, topFrame } from '../../state/state.ts';
 import { NEEDS_REBOOT, rebootReasonOf } from '../../state/versions.ts';
 import { FigureTitle } from '../figures.tsx';
 import type { Column, Columns } from '../parts/data-table.tsx';
 import { Cell, Label, Span } from '../parts/text.tsx';
 import { clip, width } from '../text.ts';
 import { UNIT_COLUMNS } from '../tree/columns.ts';
-import { instanceCell, isDead, linkLabel, shownVerdict } from '../verdict-words.ts';
+import { displayedVerdict, instanceCell, isNodeDead, sshStatusLabel } from '../verdict-labels.ts';
 import { createWidthBudget } from '../width-budget.ts';
 
 const NAME_MAX = 18;
@@ -41,7 +41,8 @@ const nodeWidths = (state: AppState, columns: number) => {
     0,
     Math.min(NAME_MAX, Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)))),
   );
-  const hasFigures = shown(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
+  const hasFigures =
+    displayedData(state).facts.hosts.size > 0 && take(HOST_FIGURES.length * FIGURE_COLUMNS + 1);
   const hasSsh = !isThisHost(state) && take(SSH_COLUMNS);
   let cell = take(Math.max(CELL_WIDTH.titled, serviceCount * CELL_WIDTH.mark)) ? CELL_WIDTH.mark : 0;
   take(NOTE_COLUMNS);
@@ -94,7 +95,10 @@ const figureColumns = (state: AppState, bar: number): Columns<NodeItem> => {
 };
 
 const uptimeText = (state: AppState, { name, reachable }: NodeState): string => {
-  const upMs = freshPoll(shown(state).facts.units.get(name), shown(state).nowMs)?.monotonicMs;
+  const upMs = snapshotIfFresh(
+    displayedData(state).facts.units.get(name),
+    displayedData(state).nowMs,
+  )?.monotonicMs;
   return reachable && upMs !== undefined ? UNIT_COLUMNS.uptime.text(upMs) : '';
 };
 
@@ -104,7 +108,7 @@ const nodeNote = (
   { name: node, reachable, hostFaults: [fault] }: NodeState,
   hasTitles: boolean,
 ): string => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   if (!reachable) return '';
   if (fault !== undefined) return hostFaultText(fault);
   const failingServices = mainServices(state.topology).flatMap(({ name: service }) => {
@@ -125,20 +129,20 @@ const serviceCellText = (
   cellWidth: number,
   theme: Theme,
 ): string => {
-  const { cluster } = shown(state);
-  const { mark, word } = instanceCell(instance, cluster, theme, cellWidth - 1);
+  const { cluster } = displayedData(state);
+  const { mark, label } = instanceCell(instance, cluster, theme, cellWidth - 1);
   const selectionMark = state.ui.marks.has(instance.id) ? theme.symbols.mark : '';
   // A narrow cell has room for one symbol. The last column still names a marked service that fails.
   if (cellWidth <= CELL_WIDTH.mark) return selectionMark || mark;
   const showsRole = cellWidth > CELL_WIDTH.titled && instance.verdict === 'ok' && instance.raft === 'leader';
   const role = showsRole ? roleText(state.topology, instance) : '';
-  const status = isDead(cluster, instance.node) ? '' : word || role;
+  const status = isNodeDead(cluster, instance.node) ? '' : label || role;
   return clip(`${mark}${selectionMark} ${status}`.trimEnd(), cellWidth - 1);
 };
 
 /** Returns one column for each service. Columns that are too narrow for a name share the heading SERVICES. */
 const serviceColumns = (state: AppState, cellWidth: number, theme: Theme): Columns<NodeItem> => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   const { column: selectedService } = topFrame(state.ui);
   const services = mainServices(state.topology);
   const sharedHeading = (
@@ -160,7 +164,7 @@ const serviceColumns = (state: AppState, cellWidth: number, theme: Theme): Colum
       tone: ({ node, isSelected }) => {
         if (isSelected && name === selectedService) return 'cursor';
         const instance = instanceOn(node);
-        return instance ? shownVerdict(instance, cluster) : 'faint';
+        return instance ? displayedVerdict(instance, cluster) : 'faint';
       },
       cell: ({ node }) => {
         const instance = instanceOn(node);
@@ -172,11 +176,11 @@ const serviceColumns = (state: AppState, cellWidth: number, theme: Theme): Colum
 
 export const nodeColumns = (state: AppState, columns: number, theme: Theme): Columns<NodeItem> => {
   const widths = nodeWidths(state, columns);
-  const { facts } = shown(state);
+  const { facts } = displayedData(state);
   const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
     `${theme.glyph(verdict)} ${reachable ? verdict : UNREACHABLE_LABELS[power ?? 'none']}`;
-  const sshStatusOf = ({ name, link }: NodeState) => {
-    const [text, tone] = linkLabel(link, facts.pushed.get(name), facts.rights.get(name));
+  const sshStatusOf = ({ name, connection }: NodeState) => {
+    const [text, tone] = sshStatusLabel(connection, facts.pushed.get(name), facts.rights.get(name));
     return { text, tone };
   };
   return [

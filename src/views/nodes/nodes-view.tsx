@@ -3,7 +3,7 @@
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { shownCluster } from '../../state/derived.ts';
+import { displayedCluster } from '../../state/derived.ts';
 import { type GroupRow, nodeRowsOf } from '../../state/rows.ts';
 import { ListWithPane } from '../pane/pane.tsx';
 import { Row } from '../parts/boxes.tsx';
@@ -13,11 +13,11 @@ import { Cell, Label } from '../parts/text.tsx';
 import { nodeColumns } from './node-cells.tsx';
 
 /** The row of a group. It shows whether any of its nodes is marked, because the next action applies to marks. */
-const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { readonly group: GroupRow }) => {
+const GroupCells = ({ group: { name, verdict, message, nodes, isFolded } }: { readonly group: GroupRow }) => {
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
   const marks = useSelector(({ ui }) => ui.marks);
-  const { instances } = useSelector(shownCluster);
+  const { instances } = useSelector(displayedCluster);
   const marked = new Set([...marks].map((id) => instances.get(id)?.node));
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>
@@ -29,7 +29,7 @@ const GroupCells = ({ group: { name, verdict, words, nodes, isFolded } }: { read
       <Cell maxWidth={Math.floor(columns / 2)} marginRight={1}>
         {name}
       </Cell>
-      <Label tone={verdict}>{words}</Label>
+      <Label tone={verdict}>{message}</Label>
     </Row>
   );
 };

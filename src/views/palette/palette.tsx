@@ -26,7 +26,7 @@ const rangesOf = (positions: readonly number[]): readonly (readonly [number, num
 
 type HitProps = { readonly hit: PaletteHit; readonly isSelected: boolean };
 
-const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
+const Hit = ({ hit: { item, positions }, isSelected }: HitProps) => {
   const { ascii, styles } = useTheme();
   const available = item.available();
   const isEnabled = available === true;
@@ -36,11 +36,11 @@ const Hit = ({ hit: { item, at }, isSelected }: HitProps) => {
       <Box flexGrow={1} flexBasis={0} marginRight={1}>
         <Label tone={isEnabled ? 'plain' : 'faint'}>
           <Highlight
-            ranges={rangesOf(at)}
+            ranges={rangesOf(positions)}
             tone={isSelected ? 'cursor-match' : matchTone}
             hasBrackets={styles.strong.bold !== true}
           >
-            {item.words}
+            {item.text}
           </Highlight>
           {!isEnabled && `  off: ${available}`}
         </Label>

@@ -5,16 +5,17 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { kindOf } from '../../model/checks/kinds.ts';
+import { checkKindOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, CheckState, InstanceState } from '../../model/cluster.ts';
 import type { Verdict } from '../../model/cluster-schema.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
-import { formatDate, formatLatency, plural } from '../../model/text/durations.ts';
+import { formatDate, formatLatency } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
 import type { BackendRow } from '../../state/pane/tables.ts';
 import { backendRows } from '../../state/pane/tables.ts';
-import { shown } from '../../state/state.ts';
+import { displayedData } from '../../state/state.ts';
 import type { Columns } from '../parts/data-table.tsx';
-import { WORST_FIRST } from '../verdict-words.ts';
+import { WORST_FIRST } from '../verdict-labels.ts';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODE_COLUMN, serviceColumn } from './fitted-table.tsx';
 
@@ -66,7 +67,7 @@ const verdictOf = ({ check: { verdict } }: CheckRow): Verdict => (verdict === 'f
 const detailOf = ({ check, facts }: CheckRow): string => {
   if (check.reason !== undefined || facts === undefined) return reasonText(check.reason);
   const { target, last } = facts;
-  return kindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
+  return checkKindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
 };
 
 const expiryOf = ({ facts }: CheckRow): string => {
@@ -82,7 +83,7 @@ export const ChecksTable = ({ scope }: ScopeProps) => {
   const viewport = useViewport();
   const items = scope.instances.flatMap(({ service, node, checks }) =>
     checks.map(
-      (check): CheckRow => ({ service, node, check, facts: shown(state).facts.checks.get(check.id) }),
+      (check): CheckRow => ({ service, node, check, facts: displayedData(state).facts.checks.get(check.id) }),
     ),
   );
   const columns: Columns<CheckRow> = [

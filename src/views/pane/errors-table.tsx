@@ -4,7 +4,7 @@ import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { ErrorRow } from '../../state/pane/tables.ts';
 import { errorRows } from '../../state/pane/tables.ts';
-import { logTime } from '../log-words.ts';
+import { logTime } from '../log-format.ts';
 import type { Columns } from '../parts/data-table.tsx';
 import type { ScopeProps } from './fitted-table.tsx';
 import { FittedTable, NODES_COLUMN, serviceColumn } from './fitted-table.tsx';

@@ -4,13 +4,14 @@ import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { refOf } from '../../model/resource-ref.ts';
-import { formatLatency, formatRate, formatShare } from '../../model/text/durations.ts';
+import { parseResourceRef } from '../../model/resource-ref.ts';
+import { formatLatency } from '../../model/text/durations.ts';
+import { formatRate, formatShare } from '../../model/text/quantities.ts';
 import { measuredFigures } from '../../state/figures.ts';
 import type { PathRow } from '../../state/pane/tables.ts';
 import { requestRows } from '../../state/pane/tables.ts';
 import { drawnSamples, pathTrendId, trendOf } from '../../state/trends.ts';
-import { NOTABLE_ERRORS } from '../figures.tsx';
+import { NOTABLE_ERROR_SHARE } from '../figures.tsx';
 import type { Columns } from '../parts/data-table.tsx';
 import { curve, serviceSeries, timeAxisText } from '../sparkline.ts';
 import type { ScopeProps } from './fitted-table.tsx';
@@ -56,7 +57,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
   const hasCurves =
     samples !== undefined &&
     curveColumns >= CURVE_MIN_COLUMNS &&
-    ['service', 'level'].includes(refOf(scope.subject)?.kind ?? '');
+    ['service', 'level'].includes(parseResourceRef(scope.subject)?.kind ?? '');
   const figure = { width: 6, align: 'right', tone } as const;
   const columns: Columns<Row> = [
     serviceColumn(scope),
@@ -75,7 +76,7 @@ export const RequestsTable = ({ scope }: ScopeProps) => {
     {
       ...figure,
       title: 'ERRORS',
-      tone: (row) => ((row.errors ?? 0) >= NOTABLE_ERRORS ? 'down' : tone(row)),
+      tone: (row) => ((row.errors ?? 0) >= NOTABLE_ERROR_SHARE ? 'down' : tone(row)),
       cell: ({ errors = 0 }) => formatShare(errors),
     },
     { ...figure, title: '4XX', width: 5, cell: ({ rejected }) => formatShare(rejected) },

@@ -3,8 +3,8 @@
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
+import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { groupsOf } from '../../model/pick.ts';
 import type { UnitVersion } from '../../model/versions.ts';
 import type { AppState } from '../../state/state.ts';
 import { NEEDS_REBOOT, NEEDS_RESTART, rebootReasonOf, unitVersionsOf } from '../../state/versions.ts';

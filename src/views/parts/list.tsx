@@ -5,7 +5,7 @@ import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { selectedRow } from '../../state/rows.ts';
-import { follow } from '../../state/selection.ts';
+import { scrollToShow } from '../../state/selection.ts';
 import { type ResourceId, topFrame } from '../../state/state.ts';
 import { Area, Bar, Region, Stack } from './boxes.tsx';
 import { Cell, Label, Span } from './text.tsx';
@@ -30,7 +30,7 @@ export type ListProps<Item> = {
   /** The height of the list. Passing it saves a measurement. */
   readonly rows?: number;
   /** The list takes no more rows than it has items, and leaves the rest to what follows. */
-  readonly isSnug?: boolean;
+  readonly shrinksToFit?: boolean;
   /** The list keeps this many rows when space is short. */
   readonly minRows?: number;
   /** This item stays visible while the cursor is in another list. */
@@ -56,7 +56,7 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListPr
   const scroll = useSelector(({ ui }) => topFrame(ui).scroll, 'cursor');
   const index = items.findIndex((item) => idOf(item) === selectedId);
   const focusIndex = index < 0 && isKept ? items.findIndex(isKept) : index;
-  const firstIndex = follow(scroll, focusIndex, rows, items.length);
+  const firstIndex = scrollToShow(scroll, focusIndex, rows, items.length);
   const itemAbove = items[firstIndex - 1];
   const canScrollUp = index < firstIndex + rows - 1;
   const top = itemAbove !== undefined && isHeading?.(itemAbove) && canScrollUp ? firstIndex - 1 : firstIndex;
@@ -74,7 +74,10 @@ export const List = <Item,>(props: ListProps<Item>) =>
       <VisibleRows {...props} />
     </Area>
   ) : (
-    <Region minHeight={props.minRows} {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
+    <Region
+      minHeight={props.minRows}
+      {...(props.shrinksToFit && { flexGrow: 0, flexBasis: props.items.length })}
+    >
       <VisibleRows {...props} />
     </Region>
   );

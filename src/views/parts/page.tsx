@@ -20,7 +20,7 @@ export const Preview = ({ children }: PropsWithChildren) => (
 export const useIsPreview = (): boolean => use(PreviewContext);
 
 /** Wraps static information that a preview omits, because a preview only has space for live facts. */
-export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ? null : children);
+export const FullPageOnly = ({ children }: PropsWithChildren) => (useIsPreview() ? null : children);
 
 /** A title that stays, and lines that scroll below it. It fills its viewport. */
 export const Page = ({ title, children }: PropsWithChildren<{ readonly title: ReactNode }>) => {

@@ -41,8 +41,8 @@ const BANNER_MIN_COLUMNS = 6;
 /** Text on a coloured background, or in brackets where none can be drawn. Nothing unless it is configured. */
 export const Banner = ({ maxWidth }: { readonly maxWidth: number }) => {
   const banner = useSelector(({ mode }) => mode.banner);
-  const { hasGrounds, ascii } = useTheme();
+  const { hasBackgrounds, ascii } = useTheme();
   if (banner === undefined) return null;
   const text = clip(banner, Math.max(BANNER_MIN_COLUMNS, maxWidth) - 2);
-  return <Label tone="banner-red">{hasGrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
+  return <Label tone="banner-red">{hasBackgrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
 };

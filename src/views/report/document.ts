@@ -1,8 +1,8 @@
 /** Defines a document as a list of blocks with plain text, and writes it as Markdown or as HTML. */
 import { PALETTES } from '../../hooks/screen/palettes.ts';
-import { BACKGROUND, escapeMarkup, FOREGROUND, type Run, toSvg } from '../svg.ts';
+import { BACKGROUND, escapeMarkup, FOREGROUND, type TextRun, toSvg } from '../svg.ts';
 
-type Lines = readonly (readonly Run[])[];
+type Lines = readonly (readonly TextRun[])[];
 
 /** A picture made of coloured characters, such as a screen of the console. */
 export type Screen = {
@@ -14,8 +14,8 @@ export type Screen = {
 };
 
 /** The width of a picture in columns, for a page and for a phone. */
-export const WIDE = 100;
-export const NARROW = 40;
+export const PAGE_PICTURE_COLUMNS = 100;
+export const PHONE_PICTURE_COLUMNS = 40;
 
 const { 'colour-blind': dark, light } = PALETTES;
 
@@ -50,7 +50,7 @@ export type Block =
   | { readonly kind: 'screen'; readonly title: string; readonly screen: Screen };
 
 /** Formats a time, in ms since the epoch, in the same way throughout a document. */
-export type Clock = (atMs: number) => string;
+export type TimeFormatter = (atMs: number) => string;
 
 export const heading = (level: 1 | 2 | 3, text: string): Block => ({ kind: 'heading', level, text });
 export const paragraph = (text: string): Block => ({ kind: 'text', text });

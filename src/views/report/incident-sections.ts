@@ -3,7 +3,6 @@
 import { changeText } from '../../diagnose/clues/changes.ts';
 import type { Clue } from '../../diagnose/clues/clues.ts';
 import { byService, evidenceName } from '../../diagnose/reasons/cause-text.ts';
-import { type Act, ranOn } from '../../history/incident/acts.ts';
 import { type Fault, SPREAD_MS, TRANSIENT_MS } from '../../history/incident/findings.ts';
 import {
   CHANGES_BEFORE_MS,
@@ -11,10 +10,11 @@ import {
   type Loss,
   type Recovery,
 } from '../../history/incident/incident.ts';
+import { type OperatorAction, wasRunningOn } from '../../history/incident/operator-actions.ts';
 import { enclosingPeriod, type TrackedPeriod, totalMs } from '../../history/incident/tracker.ts';
 import type { Evidence } from '../../model/finding.ts';
-import { shortList } from '../../model/text/durations.ts';
-import { type Block, type Clock, heading, paragraph, type Screen, table } from './document.ts';
+import { shortList } from '../../model/text/phrases.ts';
+import { type Block, heading, paragraph, type Screen, type TimeFormatter, table } from './document.ts';
 import { timelineOf } from './timeline.ts';
 
 export type IncidentReport = {
@@ -31,7 +31,8 @@ const NAMES_MAX = 4;
 const durationText = (ms: number): string => {
   if (ms < 1000) return 'less than 1 s';
   const seconds = Math.round(ms / 1000);
-  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
+  const hours = Math.floor(seconds / 3600);
+  const minutes = Math.floor(seconds / 60) % 60;
   if (hours > 0) return `${hours} h ${minutes} min`;
   return minutes > 0 ? `${minutes} min ${seconds % 60} s` : `${seconds} s`;
 };
@@ -40,10 +41,10 @@ const durationText = (ms: number): string => {
 export const lengthText = (periods: readonly TrackedPeriod[]): string =>
   `${periods.some(({ isOpen }) => isOpen) ? 'at least ' : ''}${durationText(totalMs(periods))}`;
 
-const summarySection = (incident: Incident, clock: Clock): readonly Block[] => {
-  const { fromMs, toMs, isOpen, healthyMs, worst, faults, acts } = incident;
+const summarySection = (incident: Incident, clock: TimeFormatter): readonly Block[] => {
+  const { fromMs, toMs, isOpen, healthyMs, worst, faults, actions } = incident;
   const [mainFault] = faults;
-  const firstAction = acts.find(({ atMs, partOf }) => atMs >= fromMs && partOf === undefined);
+  const firstAction = actions.find(({ atMs, partOf }) => atMs >= fromMs && partOf === undefined);
   const milestoneTime = (atMs: number): string => `${clock(atMs)}, after ${durationText(atMs - fromMs)}`;
   const end = isOpen ? `and had not ended at ${clock(toMs)}` : `to ${clock(toMs)}`;
   return [
@@ -70,7 +71,7 @@ const lossText = ({ state, isEffect, isGuess, isMeasured }: Loss): string => {
   return state === 'lost' ? 'did not work' : 'was degraded';
 };
 
-const impactSection = ({ losses, isHarmless }: Incident, clock: Clock): readonly Block[] => {
+const impactSection = ({ losses, isHarmless }: Incident, clock: TimeFormatter): readonly Block[] => {
   if (losses.length === 0) {
     return isHarmless
       ? [paragraph('According to the topology, users were not affected.')]
@@ -104,15 +105,17 @@ const detailsOf = ({ log, clues }: Fault): readonly string[] => [
 ];
 
 /** "between 03:09:58 and 03:10:01", because polls only show that a fault began between two of them. */
-const onsetText = ({ onset }: Fault, clock: Clock): string => {
+const onsetText = ({ onset }: Fault, clock: TimeFormatter): string => {
   if (onset === undefined) return 'before the recording';
-  const [from, to] = [clock(onset.fromMs), clock(onset.toMs)];
+  const from = clock(onset.fromMs);
+  const to = clock(onset.toMs);
   return from === to ? `at ${from}` : `between ${from} and ${to}`;
 };
 
-const actionText = ({ what, who }: Act): string => (who === '' ? what : `${what}, by ${who}`);
+const actionText = ({ description, operator }: OperatorAction): string =>
+  operator === '' ? description : `${description}, by ${operator}`;
 
-const causeSection = ({ incident, evidence }: IncidentReport, clock: Clock): readonly Block[] => {
+const causeSection = ({ incident, evidence }: IncidentReport, clock: TimeFormatter): readonly Block[] => {
   const [mainFault, ...otherFaults] = incident.faults;
   if (mainFault === undefined) return [paragraph('No cause was found.')];
   const { onset, nodes } = mainFault;
@@ -120,13 +123,13 @@ const causeSection = ({ incident, evidence }: IncidentReport, clock: Clock): rea
   const effect = mainFault.hidesInstances
     ? `The state of ${affected} was unknown.`
     : `The fault also affected ${affected}.`;
-  const precedingActions = incident.acts.filter(
+  const precedingActions = incident.actions.filter(
     (action) =>
       onset &&
       !action.partOf &&
-      nodes.some((node) => ranOn(action, node, onset.fromMs - SPREAD_MS, onset.toMs)),
+      nodes.some((node) => wasRunningOn(action, node, onset.fromMs - SPREAD_MS, onset.toMs)),
   );
-  const chain = evidence.length < 2 ? [] : evidence.map((step) => [evidenceName(step), step.words]);
+  const chain = evidence.length < 2 ? [] : evidence.map((step) => [evidenceName(step), step.message]);
   const otherRows = otherFaults.map((fault) => [
     onsetText(fault, clock),
     [fault.summary, ...detailsOf(fault)].join(' '),
@@ -147,7 +150,10 @@ const causeSection = ({ incident, evidence }: IncidentReport, clock: Clock): rea
 /** The limit applies both before and after the start of the incident. One upgrade can have hundreds of changes. */
 const CHANGES_MAX = 20;
 
-const changesSection = ({ changes, changeSources, fromMs }: Incident, clock: Clock): readonly Block[] => {
+const changesSection = (
+  { changes, changeSources, fromMs }: Incident,
+  clock: TimeFormatter,
+): readonly Block[] => {
   if (changeSources.length === 0) return [paragraph('No node has reported its changes.')];
   const names = (sources: Incident['changeSources']): string =>
     shortList(sources.map(({ node }) => node).toSorted(), NAMES_MAX);
@@ -179,7 +185,7 @@ type TimelineEntry = { readonly atMs: number; readonly text: string };
 const REPEATS_MAX = 2;
 
 /** The changes of the headline, without transient ones and without the wait for the first data. */
-const headlineEntries = ({ headlines, worst }: Incident, clock: Clock): readonly TimelineEntry[] => {
+const headlineEntries = ({ headlines, worst }: Incident, clock: TimeFormatter): readonly TimelineEntry[] => {
   const changes = headlines
     .filter(({ verdict }, index) => index > 0 || verdict !== 'unknown')
     .filter(
@@ -193,18 +199,18 @@ const headlineEntries = ({ headlines, worst }: Incident, clock: Clock): readonly
   });
 };
 
-const timelineSection = (incident: Incident, clock: Clock): readonly Block[] => {
-  const { faults, acts, headlines } = incident;
+const timelineSection = (incident: Incident, clock: TimeFormatter): readonly Block[] => {
+  const { faults, actions, headlines } = incident;
   const entries: TimelineEntry[] = [];
   for (const { summary, fromMs, toMs, isOpen, recovery } of faults) {
     entries.push({ atMs: fromMs, text: `Detected: ${summary}` });
     if (!isOpen)
       entries.push({ atMs: toMs, text: `${recovery ? RECOVERY_TEXTS[recovery] : 'Resolved'}: ${summary}` });
   }
-  for (const action of acts.filter(({ partOf }) => partOf === undefined)) {
+  for (const action of actions.filter(({ partOf }) => partOf === undefined)) {
     entries.push({ atMs: action.atMs, text: `Action: ${actionText(action)}` });
     if (action.end)
-      entries.push({ atMs: action.end.atMs, text: `Result of ${action.what}: ${action.end.outcome}` });
+      entries.push({ atMs: action.end.atMs, text: `Result of ${action.description}: ${action.end.outcome}` });
   }
   for (const [index, { isOpen, toMs }] of headlines.entries()) {
     const next = headlines[index + 1];
@@ -216,16 +222,22 @@ const timelineSection = (incident: Incident, clock: Clock): readonly Block[] => 
   return table(['time', 'event'], rows);
 };
 
-const actionsSection = ({ acts }: Incident, clock: Clock): readonly Block[] => {
-  const rows = acts.map(({ id, atMs, who, what, reason = '', end }) => {
+const actionsSection = ({ actions }: Incident, clock: TimeFormatter): readonly Block[] => {
+  const rows = actions.map(({ id, atMs, operator, description, reason = '', end }) => {
     // The steps of a rollout have their own rows, which already explain a failure.
-    const hasSteps = acts.some(({ partOf }) => partOf === id);
-    return [clock(atMs), who, what, reason, (hasSteps ? end?.outcome : end?.detail) ?? 'not recorded'];
+    const hasSteps = actions.some(({ partOf }) => partOf === id);
+    return [
+      clock(atMs),
+      operator,
+      description,
+      reason,
+      (hasSteps ? end?.outcome : end?.detail) ?? 'not recorded',
+    ];
   });
   return [
     ...table(['time', 'who', 'action', 'reason', 'result'], rows),
     paragraph(
-      `${acts.length === 0 ? 'No action is known. Actions' : 'More actions'} may be in the audit log of another host or account, or in the sudo log of a node.`,
+      `${actions.length === 0 ? 'No action is known. Actions' : 'More actions'} may be in the audit log of another host or account, or in the sudo log of a node.`,
     ),
   ];
 };
@@ -237,7 +249,7 @@ const QUESTIONS = [
   'What do we change, who does it, and by when?',
 ];
 
-export const incidentSections = (report: IncidentReport, clock: Clock): readonly Block[] => {
+export const incidentSections = (report: IncidentReport, clock: TimeFormatter): readonly Block[] => {
   const { incident, screens } = report;
   const pictures = screens.map(
     ({ atMs, caption, screen }): Block => ({ kind: 'screen', title: `${clock(atMs)}, ${caption}`, screen }),

@@ -7,7 +7,7 @@ import { Header } from '../frame/header.tsx';
 import { Rule } from '../parts/boxes.tsx';
 import { Label } from '../parts/text.tsx';
 import { renderLines } from '../render-lines.tsx';
-import { FOREGROUND, type Run } from '../svg.ts';
+import { FOREGROUND, type TextRun } from '../svg.ts';
 import { width } from '../text.ts';
 import { Tree } from '../tree/tree.tsx';
 import { RecentChanges, recentChangesOf } from './recent-changes.tsx';
@@ -40,7 +40,7 @@ const colorIn = (codes: string, layer: 38 | 48): string | undefined =>
     .reduce((hex, part) => `${hex}${Number(part).toString(16).padStart(2, '0')}`, '#');
 
 /** Splits a line with ANSI codes into runs of the same style. */
-const runsOf = (line: string): readonly Run[] => {
+const runsOf = (line: string): readonly TextRun[] => {
   const runs: { codes: string; text: string }[] = [];
   for (const { value, styles } of styledCharsFromTokens(tokenize(line))) {
     const codes = styles.map(({ code }) => code).join('');
@@ -52,7 +52,7 @@ const runsOf = (line: string): readonly Run[] => {
     text,
     columns: width(text),
     fill: colorIn(codes, 38) ?? FOREGROUND,
-    back: colorIn(codes, 48),
+    background: colorIn(codes, 48),
     isBold: codes.includes('[1m'),
   }));
 };
@@ -60,7 +60,7 @@ const runsOf = (line: string): readonly Run[] => {
 const CHANGES_FROM_COLUMNS = 60;
 
 /** The top of the screen, the services and the last changes, in as many rows as they need. */
-export const pictureOf = (state: AppState, columns: number): readonly (readonly Run[])[] => {
+export const pictureOf = (state: AppState, columns: number): readonly (readonly TextRun[])[] => {
   // A picture for a phone would clip every change.
   const hasChanges = columns >= CHANGES_FROM_COLUMNS && recentChangesOf(state).length > 0;
   return renderLines(<Picture hasChanges={hasChanges} />, { state, theme: THEME, columns }).map(runsOf);

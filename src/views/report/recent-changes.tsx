@@ -1,6 +1,6 @@
 /** The list of recent changes below the tree, in the pictures of a report. */
 
-import { isAct } from '../../history/incident/act-events.ts';
+import { isOperatorActionEvent } from '../../history/incident/action-events.ts';
 import { isChange } from '../../history/incident/change-events.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
@@ -8,11 +8,11 @@ import type { ClusterEvent } from '../../model/cluster-schema.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { oncePerState } from '../../state/derived.ts';
 import { allEventsOf, eventSubject } from '../../state/rows.ts';
-import { isOneHost, shown } from '../../state/state.ts';
+import { displayedData, isOneHost } from '../../state/state.ts';
 import type { Columns } from '../parts/data-table.tsx';
 import { StaticTable } from '../parts/data-table.tsx';
 import { Label } from '../parts/text.tsx';
-import { toneOf } from '../tree/tree-words.ts';
+import { toneOf } from '../tree/tree-text.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -23,8 +23,10 @@ const isNotable = ({ from, to }: ClusterEvent): boolean =>
 /** Returns the actions, changes and notable events of the last 24 hours, newest first. */
 export const recentChangesOf = oncePerState((state) =>
   allEventsOf(state).filter((event) => {
-    const ageMs = shown(state).nowMs - event.atMs;
-    return ageMs >= 0 && ageMs < DAY_MS && (isAct(event) || isChange(event) || isNotable(event));
+    const ageMs = displayedData(state).nowMs - event.atMs;
+    return (
+      ageMs >= 0 && ageMs < DAY_MS && (isOperatorActionEvent(event) || isChange(event) || isNotable(event))
+    );
   }),
 );
 
@@ -33,7 +35,7 @@ export const RecentChanges = ({ lines }: { readonly lines: number }) => {
   const timeZone = useSelector((state) => state.timeZone);
   const hasOneHost = useSelector(isOneHost);
   const descriptionOf = (event: ClusterEvent) => {
-    if (isAct(event)) return `${event.act.verb} ${eventSubject(event)}: ${event.reason}`;
+    if (isOperatorActionEvent(event)) return `${event.action.verb} ${eventSubject(event)}: ${event.reason}`;
     if (isChange(event)) return `${event.reason} on ${eventSubject(event)}`;
     return (
       <Label>

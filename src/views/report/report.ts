@@ -1,15 +1,16 @@
 /** Assembles the first draft of a post-mortem: the recorded incidents, and the journals for the rest of the time. Pure. */
 
-import type { JournalEvent } from '../../logs/model.ts';
+import type { JournalEvent } from '../../logs/log-types.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { formatClock, formatDateTime, formatZone, sentenceList } from '../../model/text/durations.ts';
+import { formatClock, formatDateTime, formatZone } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
 import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
 import { eventSubject } from '../../state/rows.ts';
-import { type Block, type Clock, heading, paragraph, table } from './document.ts';
+import { type Block, heading, paragraph, type TimeFormatter, table } from './document.ts';
 import { type IncidentReport, incidentSections, lengthText } from './incident-sections.ts';
 
 /** The contents of the nodes' journals for the times that no console recorded. */
-export type Unrecorded = {
+export type JournalHistory = {
   /** Oldest first. */
   readonly events: readonly JournalEvent[];
   /** The nodes whose journal could not be read. */
@@ -30,11 +31,11 @@ const withoutRoutineStarts = (events: readonly JournalEvent[]): readonly Journal
   });
 };
 
-const journalSection = ({ events, unreadable }: Unrecorded, clock: Clock): readonly Block[] => {
+const journalSection = ({ events, unreadable }: JournalHistory, clock: TimeFormatter): readonly Block[] => {
   const rows = withoutRoutineStarts(events).map((event) => [
     clock(event.atMs),
     eventSubject(event),
-    event.told,
+    event.description,
   ]);
   const notes = [
     rows.length > 0 &&
@@ -75,7 +76,7 @@ export const reportBlocks = (
   title: string,
   reports: readonly IncidentReport[],
   zone: TimeZone,
-  unrecorded: Unrecorded = { events: [], unreadable: [] },
+  unrecorded: JournalHistory = { events: [], unreadable: [] },
 ): readonly Block[] => {
   const incidents = reports.map(({ incident }) => incident);
   const times = [

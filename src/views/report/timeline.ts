@@ -4,9 +4,9 @@ import type { Incident } from '../../history/incident/incident.ts';
 import type { Period } from '../../history/incident/tracker.ts';
 import { PALETTES } from '../../hooks/screen/palettes.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { FOREGROUND, type Run } from '../svg.ts';
+import { FOREGROUND, type TextRun } from '../svg.ts';
 import { clip, width } from '../text.ts';
-import { type Clock, NARROW, type Screen, WIDE } from './document.ts';
+import { PAGE_PICTURE_COLUMNS, PHONE_PICTURE_COLUMNS, type Screen, type TimeFormatter } from './document.ts';
 
 const { hues, muted: [MUTED = FOREGROUND] = [] } = PALETTES['colour-blind'];
 
@@ -33,9 +33,9 @@ const NAME_COLUMNS = 14;
 /** The least number of columns between two labels of the time axis. */
 const TICK_GAP = 5;
 
-const textRun = (text: string, fill = FOREGROUND): Run => ({ text, columns: width(text), fill });
+const textRun = (text: string, fill = FOREGROUND): TextRun => ({ text, columns: width(text), fill });
 
-const lanesOf = ({ headlines, services, changes, acts }: Incident, axis: Period): readonly Lane[] => {
+const lanesOf = ({ headlines, services, changes, actions }: Incident, axis: Period): readonly Lane[] => {
   const verdictLane = (name: string, periods: readonly (Period & { readonly verdict: Verdict })[]): Lane => ({
     name,
     parts: periods.map((period) => ({ ...period, mark: period.verdict })),
@@ -50,7 +50,7 @@ const lanesOf = ({ headlines, services, changes, acts }: Incident, axis: Period)
       name: 'changes',
       parts: changes.map(({ atMs }) => point(atMs, atMs < axis.fromMs ? 'earlier change' : 'change')),
     },
-    { name: 'actions', parts: acts.map(({ atMs }) => point(atMs, 'action')) },
+    { name: 'actions', parts: actions.map(({ atMs }) => point(atMs, 'action')) },
   ];
   return [
     verdictLane('cluster', headlines),
@@ -77,7 +77,7 @@ const cellsOf = ({ parts }: Lane, axis: Period, cellCount: number): readonly (Ma
 };
 
 /** Draws the name and the cells of a lane. Adjacent cells with the same mark are merged into one run of text. */
-const laneLine = (name: string, cells: readonly (Mark | undefined)[], indent: number): readonly Run[] => {
+const laneLine = (name: string, cells: readonly (Mark | undefined)[], indent: number): readonly TextRun[] => {
   const label = clip(name, indent - 1);
   const runs = [textRun(label + ' '.repeat(indent - width(label)))];
   for (const [index, mark] of cells.entries()) {
@@ -89,7 +89,7 @@ const laneLine = (name: string, cells: readonly (Mark | undefined)[], indent: nu
   return runs;
 };
 
-const axisLabels = (axis: Period, cellCount: number, clock: Clock): string => {
+const axisLabels = (axis: Period, cellCount: number, clock: TimeFormatter): string => {
   const tickAt = (cell: number): string => `└${clock(axis.fromMs + cell * msPerCell(axis, cellCount))}`;
   const tickWidth = tickAt(0).length + TICK_GAP;
   const tickCount = Math.floor((cellCount + TICK_GAP) / tickWidth);
@@ -102,13 +102,18 @@ const legendLines = (usedMarks: ReadonlySet<Mark | undefined>, columns: number):
     textRun(MARKS[mark].glyph, MARKS[mark].fill),
     textRun(` ${mark}  `, MUTED),
   ]);
-  const entriesPerLine = columns < WIDE ? 2 : 7;
+  const entriesPerLine = columns < PAGE_PICTURE_COLUMNS ? 2 : 7;
   const lines = Map.groupBy(entries, (_, index) => Math.floor(index / entriesPerLine));
   return [...lines.values()].map((line) => line.flat());
 };
 
 /** Returns the lines of the chart: the lanes, the time axis and the legend. */
-const drawChart = (lanes: readonly Lane[], axis: Period, clock: Clock, columns: number): Screen['lines'] => {
+const drawChart = (
+  lanes: readonly Lane[],
+  axis: Period,
+  clock: TimeFormatter,
+  columns: number,
+): Screen['lines'] => {
   const indent = Math.min(NAME_COLUMNS, Math.max(...lanes.map(({ name }) => width(name)))) + 1;
   const cellCount = columns - indent;
   const rows = lanes.map((lane) => ({ name: lane.name, cells: cellsOf(lane, axis, cellCount) }));
@@ -121,7 +126,7 @@ const drawChart = (lanes: readonly Lane[], axis: Period, clock: Clock, columns: 
 };
 
 /** A lane is blank where nothing was recorded. */
-export const timelineOf = (incident: Incident, clock: Clock): Screen => {
+export const timelineOf = (incident: Incident, clock: TimeFormatter): Screen => {
   const firstMs = incident.headlines[0]?.fromMs ?? incident.fromMs;
   const toMs = incident.headlines.at(-1)?.toMs ?? incident.toMs;
   // The axis extends back to earlier changes as long as the incident keeps half of its width.
@@ -129,8 +134,8 @@ export const timelineOf = (incident: Incident, clock: Clock): Screen => {
   const axis = { fromMs: Math.min(firstMs, change?.atMs ?? firstMs), toMs };
   const lanes = lanesOf(incident, axis);
   return {
-    lines: drawChart(lanes, axis, clock, WIDE),
-    narrow: drawChart(lanes, axis, clock, NARROW),
+    lines: drawChart(lanes, axis, clock, PAGE_PICTURE_COLUMNS),
+    narrow: drawChart(lanes, axis, clock, PHONE_PICTURE_COLUMNS),
     spoken: [
       `A chart of the time from ${clock(axis.fromMs)} to ${clock(toMs)}`,
       'The tables of this report contain the same information',

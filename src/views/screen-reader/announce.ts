@@ -5,16 +5,23 @@ import { rowLine } from '../../logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
-import { formatDateTime, plural, sentenceList } from '../../model/text/durations.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { isNewConfirmation } from '../../state/keys/resolve.ts';
 import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
-import { configStatusText } from '../config-words.ts';
+import { configStatusText } from '../config-status.ts';
 import { commandInputTitle } from '../confirm/command-input.tsx';
-import { interruptedSentence, typedText } from '../frame/footer-words.ts';
-import { WORST_FIRST } from '../verdict-words.ts';
-import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
+import { interruptedSentence, typedText } from '../frame/footer-keys.ts';
+import { WORST_FIRST } from '../verdict-labels.ts';
+import {
+  describeConfirmKey,
+  describeDialog,
+  describePalette,
+  describeRow,
+  describeView,
+} from './describe-view.tsx';
 import { screenReaderLine } from './theme.ts';
 
 /** More changes at once are only counted. */
@@ -48,10 +55,10 @@ const describeEvents = (events: readonly ClusterEvent[]): readonly string[] => {
 };
 
 /** The summary sentence, the effect on users, and the cause. */
-export const sayHeadline = ({ cluster }: AppState): readonly string[] => {
-  const { here, sentence, depth, users = depth, cause, remedy } = cluster.headline;
+export const describeHeadline = ({ cluster }: AppState): readonly string[] => {
+  const { localProblem, sentence, evidenceLimits, users = evidenceLimits, cause, remedy } = cluster.headline;
   return [
-    ...(here === undefined ? [] : [here]),
+    ...(localProblem === undefined ? [] : [localProblem]),
     sentence,
     ...(users === undefined || users === '' ? [] : [users]),
     ...(cause === undefined ? [] : [`Cause: ${cause}`]),
@@ -61,13 +68,14 @@ export const sayHeadline = ({ cluster }: AppState): readonly string[] => {
 
 const clusterChanges = (before: AppState, after: AppState): readonly string[] => {
   // A paused recording is still announced, because the operator steps through it.
-  const isPaused = after.held !== undefined && !isPast(after);
+  const isPaused = after.pausedData !== undefined && !isPast(after);
   if (isPaused || after.cluster === before.cluster) return [];
-  const [oldHeadline, newHeadline] = [before.cluster.headline, after.cluster.headline];
+  const oldHeadline = before.cluster.headline;
+  const newHeadline = after.cluster.headline;
   const headline =
-    oldHeadline.sentence === newHeadline.sentence && oldHeadline.here === newHeadline.here
+    oldHeadline.sentence === newHeadline.sentence && oldHeadline.localProblem === newHeadline.localProblem
       ? []
-      : sayHeadline(after);
+      : describeHeadline(after);
   const lastSeq = before.events[0]?.seq ?? 0;
   const newEvents = after.events
     .filter((event) => event.seq > lastSeq && isWorthAnnouncing(event))
@@ -96,7 +104,7 @@ const actionChanges = (before: AppState, after: AppState): readonly string[] => 
   ...actionsOf(after.rollouts).flatMap((action) => {
     const previous = actionsOf(before.rollouts).find(({ id }) => id === action.id);
     if (previous?.phase === action.phase && previous.outcome === action.outcome) return [];
-    const status = action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`;
+    const status = action.outcome === undefined ? action.phase : `${action.outcome}, ${action.message}`;
     return [screenReaderLine(`${actionName(action.plan)}: ${status}`)];
   }),
   ...after.rollouts.flatMap((rollout) => {
@@ -110,7 +118,8 @@ const actionChanges = (before: AppState, after: AppState): readonly string[] => 
 /** New lines, while the logs view follows them. */
 const logChanges = (before: AppState, after: AppState): readonly string[] => {
   const logs = after.logs;
-  if (logs === undefined || logs.held !== undefined || logs.session !== before.logs?.session) return [];
+  if (logs === undefined || logs.pausedBuffer !== undefined || logs.session !== before.logs?.session)
+    return [];
   if (logs.buffer === before.logs.buffer || topFrame(after.ui).view !== 'logs') return [];
   const announcedSeqs = new Set(logRows(before.logs).map(({ seq }) => seq));
   const newRows = logRows(logs).filter(({ seq }) => !announcedSeqs.has(seq));
@@ -126,11 +135,12 @@ const inputTextOf = (state: AppState): string | undefined => {
   const { dialog } = state.ui;
   if (dialog === undefined) return state.ui.commandLine?.text ?? typedText(state);
   if (dialog.why?.given === false) return dialog.why.text;
-  return dialog.kind !== 'confirm' || dialog.plan.typed === undefined ? undefined : dialog.typed;
+  return dialog.kind !== 'confirm' || dialog.plan.confirmationText === undefined ? undefined : dialog.typed;
 };
 
 const isSameView = (before: AppState, after: AppState): boolean => {
-  const [oldFrame, newFrame] = [topFrame(before.ui), topFrame(after.ui)];
+  const oldFrame = topFrame(before.ui);
+  const newFrame = topFrame(after.ui);
   return (
     oldFrame.view === newFrame.view &&
     oldFrame.subject === newFrame.subject &&
@@ -143,33 +153,37 @@ const paletteChanges = (before: AppState, after: AppState): readonly string[] =>
   const previous = before.ui.palette;
   const { palette } = after.ui;
   if (palette === undefined || palette === previous) return [];
-  if (previous === undefined) return [`Palette: type what to look for. ${sayPalette(after)}`];
+  if (previous === undefined) return [`Palette: type what to look for. ${describePalette(after)}`];
   const newText = palette.text === previous.text ? '' : `${palette.text}: `;
-  return [`${newText}${sayPalette(after)}`];
+  return [`${newText}${describePalette(after)}`];
 };
 
 /** Announces a new or rearranged view, folded rows, a closed input, or a new selection. */
 const viewChanges = (before: AppState, after: AppState): readonly string[] => {
   const { filter, helpInFull, treeMode, unfolded, bootNode, marks } = after.ui;
-  if (!isSameView(before, after) || helpInFull !== before.ui.helpInFull) return sayView(after);
+  if (!isSameView(before, after) || helpInFull !== before.ui.helpInFull) return describeView(after);
   const isRearranged = filter.editing !== before.ui.filter.editing || treeMode !== before.ui.treeMode;
-  if (isRearranged && !filter.editing) return sayView(after);
+  if (isRearranged && !filter.editing) return describeView(after);
   const addedRows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
   if (unfolded !== before.ui.unfolded || bootNode !== before.ui.bootNode)
-    return [`${plural(Math.abs(addedRows), 'row')} ${addedRows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
+    return [
+      `${plural(Math.abs(addedRows), 'row')} ${addedRows < 0 ? 'less' : 'more'}; ${describeRow(after)}`,
+    ];
   const wasInputOpen = (before.ui.dialog ?? before.ui.palette ?? before.ui.commandLine) !== undefined;
   const hasSelectionChanged =
     selectedRow(after) !== selectedRow(before) ||
     topFrame(after.ui).column !== topFrame(before.ui).column ||
     marks.size !== before.ui.marks.size;
-  return [...(wasInputOpen ? ['Closed.'] : []), ...(hasSelectionChanged ? [sayRow(after)] : [])];
+  return [...(wasInputOpen ? ['Closed.'] : []), ...(hasSelectionChanged ? [describeRow(after)] : [])];
 };
 
 /** What the last key changed on the screen: the dialog, the palette, the view or the selected row. */
 const screenChanges = (before: AppState, after: AppState): readonly string[] => {
   const { dialog, palette, commandLine } = after.ui;
   if (dialog !== undefined)
-    return isNewConfirmation(dialog, before.ui.dialog) ? sayDialog(after, dialog) : sayYesKey(before, after);
+    return isNewConfirmation(dialog, before.ui.dialog)
+      ? describeDialog(after, dialog)
+      : describeConfirmKey(before, after);
   if (commandLine !== undefined)
     return before.ui.commandLine ? [] : [`${commandInputTitle(commandLine)}: type it.`];
   return palette === undefined ? viewChanges(before, after) : paletteChanges(before, after);
@@ -183,29 +197,32 @@ const describeMoment = ({ nowMs, timeZone }: AppState): string =>
   `The past, ${formatDateTime(nowMs, timeZone)}.`;
 
 const describePause = (state: AppState): string => {
-  if (state.held === undefined) return 'Resumed.';
+  if (state.pausedData === undefined) return 'Resumed.';
   return isPast(state) ? describeMoment(state) : 'Paused: changes are not read out.';
 };
 
 /** Announces a change of the live headline while the past is shown. */
-const liveStatusChanges = (before: AppState, { now }: AppState): readonly string[] =>
-  now === undefined || before.now === undefined || now.sentence === before.now.sentence
+const liveStatusChanges = (before: AppState, { liveStatus }: AppState): readonly string[] =>
+  liveStatus === undefined ||
+  before.liveStatus === undefined ||
+  liveStatus.sentence === before.liveStatus.sentence
     ? []
-    : [screenReaderLine(`Now: ${now.sentence}`)];
+    : [screenReaderLine(`Now: ${liveStatus.sentence}`)];
 
 /** The lines to read out; empty if nothing relevant has changed. */
 export const announce = (before: AppState, after: AppState): readonly string[] => {
   // The past and the present have little in common, so a switch announces the whole headline.
   if (isPast(before) !== isPast(after)) {
-    return [isPast(after) ? describeMoment(after) : 'This is now.', ...sayHeadline(after)];
+    return [isPast(after) ? describeMoment(after) : 'This is now.', ...describeHeadline(after)];
   }
   const typed = inputTextOf(after);
   const hasInputChanged = typed !== undefined && typed !== inputTextOf(before);
   const { notice } = after.ui;
   // If only facts have changed, a moved cursor is not read out.
-  const hasUiChanged = after.ui !== before.ui || after.held !== before.held || after.logs !== before.logs;
+  const hasUiChanged =
+    after.ui !== before.ui || after.pausedData !== before.pausedData || after.logs !== before.logs;
   return [
-    ...(after.held !== before.held ? [describePause(after)] : []),
+    ...(after.pausedData !== before.pausedData ? [describePause(after)] : []),
     ...(hasUiChanged ? screenChanges(before, after) : []),
     ...(hasInputChanged ? [`typed: ${typed}`] : []),
     ...(notice !== undefined && notice !== before.ui.notice ? [screenReaderLine(notice.text)] : []),

@@ -6,12 +6,12 @@ import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import { ownRunningRollouts } from '../../state/actions.ts';
+import { localRunningRollouts } from '../../state/actions.ts';
 import { nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { availability, keyLabel, liveBindings } from '../../state/keys/bindings.ts';
+import { headerState } from '../../state/progress-banner.ts';
 import { selectedRow } from '../../state/rows.ts';
-import { type AppState, shown } from '../../state/state.ts';
-import { toldState } from '../../state/story.ts';
+import { type AppState, displayedData } from '../../state/state.ts';
 import { spanText } from '../confirm/entry.ts';
 import { LABEL_COLUMNS } from '../frame/summary.ts';
 import { Region, Row } from '../parts/boxes.tsx';
@@ -43,9 +43,9 @@ const whyText = ({ why, regains, lastResort }: NextStep): string =>
 const manualInstruction = (state: AppState, step: NextStep): string => {
   if (step.action !== undefined || step.isWait) return '';
   const key = keyLabel(state, 'logs');
-  return step.about === undefined || key === undefined
+  return step.manualTarget === undefined || key === undefined
     ? 'manual'
-    : `manual; ${key} shows the log of ${targetName(step.about)}`;
+    : `manual; ${key} shows the log of ${targetName(step.manualTarget)}`;
 };
 
 /** "4 steps, 1 manual. Do each one after the one before it has worked." */
@@ -60,11 +60,11 @@ const summaryText = (steps: readonly NextStep[]): string => {
 };
 
 const canFix = (state: AppState): boolean =>
-  ownRunningRollouts(state).length === 0 &&
+  localRunningRollouts(state).length === 0 &&
   liveBindings(state).some((binding) => binding.command === 'fix' && availability(state, binding) === true);
 
 const noStepsText = (state: AppState): string => {
-  const { cluster } = shown(state);
+  const { cluster } = displayedData(state);
   const { causes, verdict } = cluster;
   const unexplained = noKnownStepText(cluster);
   if (unexplained !== undefined) return unexplained;
@@ -86,13 +86,13 @@ const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'pl
 /** The first steps, as many as fit the viewport; nothing if no step is sure to help. */
 export const NextSteps = () => {
   const { columns, rows } = useViewport();
-  const state = useSelector(toldState);
+  const state = useSelector(headerState);
   const steps = reliableSteps(state).slice(0, rows);
   const stepCount = nextStepsOf(state).length;
-  const textOf = ({ words, why, action, retry, expectedMs, about, isWait }: NextStep): string => {
-    if (retry !== undefined) return `${words}: ${why}`;
-    if (action !== undefined) return expectedMs ? `${words} (about ${spanText(expectedMs)})` : words;
-    return about || isWait ? words : `${words} (manual)`;
+  const textOf = ({ message, why, action, retry, expectedMs, manualTarget, isWait }: NextStep): string => {
+    if (retry !== undefined) return `${message}: ${why}`;
+    if (action !== undefined) return expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
+    return manualTarget || isWait ? message : `${message} (manual)`;
   };
   const spareColumns = columns - width(steps[0] ? textOf(steps[0]) : '');
   return steps.map((step, index) => (
@@ -103,7 +103,7 @@ export const NextSteps = () => {
       <Label>{textOf(step)}</Label>
       <Spacer />
       <Box columnGap={2} flexShrink={0} marginLeft={step.retry ? 1 : 0}>
-        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.about && (
+        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.logs && step.manualTarget && (
           <KeyHint command="logs">logs</KeyHint>
         )}
         {index === 0 && (step.retry || spareColumns >= COLUMNS_FOR_HINT.fix) && canFix(state) && (
@@ -120,15 +120,15 @@ export const NextSteps = () => {
 const StepTable = ({ steps }: { readonly steps: readonly NextStep[] }) => {
   const columns: Columns<NextStep> = [
     { width: 'fit', align: 'right', tone: 'faint', cell: (step) => `${steps.indexOf(step) + 1}` },
-    { title: 'STEP', width: 'fit', maxWidth: STEP_MAX_COLUMNS, cell: (step) => step.words },
+    { title: 'STEP', width: 'fit', maxWidth: STEP_MAX_COLUMNS, cell: (step) => step.message },
     { title: 'TIME', width: TIME_COLUMNS, gap: 2, align: 'right', tone: timeTone, cell: timeText },
     { title: 'WHY', tone: 'faint', cell: whyText },
   ];
-  return <DataTable columns={columns} items={steps} idOf={nextStepId} isSnug />;
+  return <DataTable columns={columns} items={steps} idOf={nextStepId} shrinksToFit />;
 };
 
 const StepDetails = ({ step }: { readonly step: NextStep }) => (
-  <Section title={step.words}>
+  <Section title={step.message}>
     <Field label="why">{step.why}</Field>
     <Field label="note">
       {step.lastResort && 'This step may not help. Try it only if nothing else helps.'}

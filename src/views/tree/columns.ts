@@ -5,14 +5,8 @@
 
 import type { NodeName } from '../../model/inventory.ts';
 import type { ClusterNode } from '../../model/inventory-schema.ts';
-import {
-  formatAge,
-  formatCpu,
-  formatLatency,
-  formatRate,
-  formatShare,
-  formatSize,
-} from '../../model/text/durations.ts';
+import { formatAge, formatLatency } from '../../model/text/durations.ts';
+import { formatCpu, formatRate, formatShare, formatSize } from '../../model/text/quantities.ts';
 import type { DependencyNode } from '../../model/topology/graph.ts';
 import { UNIT_FIGURES } from '../../state/figures.ts';
 import type { Figure, Figures } from '../../state/state.ts';
@@ -27,7 +21,7 @@ export type NodeCells = {
 };
 
 /** The figures that have a graph. `latency` is the duration of plasmatop's own check, and has no column. */
-export const CURVED = ['requests', 'errors', 'p95', 'cpu', 'memory', 'latency'] as const;
+export const GRAPHED_FIGURES = ['requests', 'errors', 'p95', 'cpu', 'memory', 'latency'] as const;
 
 /** The columns of figures, from left to right. Each width includes the gap before it. */
 export const UNIT_COLUMNS = {
@@ -56,7 +50,7 @@ export type TreeColumns = {
   readonly version: number;
   readonly figures: readonly UnitFigure[];
   /** The figures that are followed by a curve of `CURVE_COLUMNS`. */
-  readonly curved: readonly (typeof CURVED)[number][];
+  readonly curved: readonly (typeof GRAPHED_FIGURES)[number][];
   /** The rows are instances, sorted by this. */
   readonly sort?: Figure;
 };
@@ -101,11 +95,11 @@ const distinctSuffixes = (names: readonly string[]): readonly string[] => {
 type IndentedService = { readonly name: string; readonly depth: number };
 
 /** The services in the order and depth of the tree by dependency. */
-export const placedByDependency = (
+export const indentByDependency = (
   forest: readonly DependencyNode[],
   depth = 0,
 ): readonly IndentedService[] =>
-  forest.flatMap((node) => [{ name: node.service, depth }, ...placedByDependency(node.children, depth + 1)]);
+  forest.flatMap((node) => [{ name: node.service, depth }, ...indentByDependency(node.children, depth + 1)]);
 
 /**
  * Width of the longest name, whatever is folded or filtered: a service after its guides and its fold mark, a node one

@@ -8,17 +8,17 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
-import { plural } from '../../model/text/durations.ts';
 import { listNames } from '../../model/text/name-lists.ts';
-import { instanceFiguresOf, together } from '../../state/figures.ts';
-import { shown } from '../../state/state.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
+import { displayedData } from '../../state/state.ts';
 import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
 import { drawnSamples, trendOf } from '../../state/trends.ts';
 import { versionText } from '../../state/versions.ts';
 import { FigureCells } from '../figures.tsx';
 import { Span, type SpanProps, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { instanceCell, shownVerdict } from '../verdict-words.ts';
+import { displayedVerdict, instanceCell } from '../verdict-labels.ts';
 import { type NodeCells, type TreeColumns, VERDICT_COLUMNS } from './columns.ts';
 import {
   asideText,
@@ -30,7 +30,7 @@ import {
   serviceStateText,
   stepStatus,
   toneOf,
-} from './tree-words.ts';
+} from './tree-text.ts';
 
 type MarkProps = SpanProps & { readonly verdict: Verdict; readonly label?: string };
 
@@ -69,19 +69,19 @@ const Cells = ({ instances, cells }: InstancesProps & { readonly cells: NodeCell
   return [...cluster.nodes.keys()].map((name) => {
     const instance = instances.find(({ node }) => node === name);
     if (instance === undefined) return <Span key={name} gap={cells.width + 1} />;
-    const { verdict, mark, word } = instanceCell(instance, cluster, theme, cells.width);
+    const { verdict, mark, label } = instanceCell(instance, cluster, theme, cells.width);
     const tone = isStandby(instance) ? 'faint' : toneOf(verdict);
-    return <Span key={name} tone={tone} width={cells.width + 1} text={` ${mark} ${word}`.trimEnd()} />;
+    return <Span key={name} tone={tone} width={cells.width + 1} text={` ${mark} ${label}`.trimEnd()} />;
   });
 };
 
 const Exceptions = ({ instances }: InstancesProps) => {
   const { glyph } = useTheme();
-  return nodeGroups(instances, useCluster()).map(({ verdict, words }, index) => (
+  return nodeGroups(instances, useCluster()).map(({ verdict, message }, index) => (
     <Span
       key={verdict}
       tone={toneOf(verdict)}
-      text={`${index === 0 ? ' ' : '  '}${glyph(verdict)} ${words}`}
+      text={`${index === 0 ? ' ' : '  '}${glyph(verdict)} ${message}`}
     />
   ));
 };
@@ -95,7 +95,7 @@ const UsageCells = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'service
   const samples = useSelector(drawnSamples);
   const trend = useMemo(() => trendOf(samples, [row.id]), [samples, row.id]);
   const figures = useMemo(
-    () => together(instances.flatMap(({ id }) => figuresByInstance.get(id) ?? [])),
+    () => aggregateFigures(instances.flatMap(({ id }) => figuresByInstance.get(id) ?? [])),
     [instances, figuresByInstance],
   );
   const version = useSelector((state) => (columns.version > 0 ? versionText(state, instances) : ''));
@@ -118,7 +118,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
   const isMarked = useSelector(({ ui }) => row.folded && row.instances.some(({ id }) => ui.marks.has(id)));
   const label = useSelector((state) => serviceStateText(state, row, stateColumns - GLYPH_COLUMNS));
   const verdictColumns = Math.min(stateColumns, width(label) + GLYPH_COLUMNS);
-  const facts = useSelector((state) => shown(state).facts);
+  const facts = useSelector((state) => displayedData(state).facts);
   const asideColumns = stateColumns - width(label) - GLYPH_COLUMNS - ASIDE_GAP;
   const aside = useMemo(() => asideText(row, facts, asideColumns), [row, facts, asideColumns]);
   return (
@@ -142,7 +142,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
 
 const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
   const { instance } = row;
-  const verdict = shownVerdict(instance, useCluster());
+  const verdict = displayedVerdict(instance, useCluster());
   const theme = useTheme();
   const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
   const isSorted = columns.sort !== undefined;
@@ -172,13 +172,13 @@ const NodeAtFault = ({ node: { name, verdict, reason, failedUnits = [] } }: { re
 };
 
 const StepRow = ({ row }: { readonly row: Extract<TreeRow, { kind: 'step' }> }) => {
-  const { verdict, words } = stepStatus(row, useCluster());
+  const { verdict, message } = stepStatus(row, useCluster());
   const { name, service } = row.step;
   return (
     <>
       <Span tone="faint" gap={1} text={branchText(row, false, useTheme())} />
       <Span tone="strong" gap={1} text={row.depth === 0 ? name : name.replace(`${service}-`, '')} />
-      <Mark verdict={verdict} label={`on ${row.node}: ${words}`} />
+      <Mark verdict={verdict} label={`on ${row.node}: ${message}`} />
     </>
   );
 };

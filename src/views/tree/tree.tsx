@@ -6,18 +6,18 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { dependencyForest } from '../../model/topology/graph.ts';
 import { measuredFigures } from '../../state/figures.ts';
 import { treeRowsOf } from '../../state/rows.ts';
-import { type AppState, shown, treeFrame } from '../../state/state.ts';
+import { type AppState, displayedData, treeFrame } from '../../state/state.ts';
 import { isUnnamedLevel } from '../../state/tree/rows.ts';
 import { FigureCells } from '../figures.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Paragraph, Span, Spans } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { isDead } from '../verdict-words.ts';
+import { isNodeDead } from '../verdict-labels.ts';
 import type { TreeShape } from './columns.ts';
 import {
+  indentByDependency,
   nameColumnsOf,
-  placedByDependency,
   sortedColumns,
   type TreeColumns,
   treeColumns,
@@ -27,7 +27,7 @@ import { TreeCells } from './tree-rows.tsx';
 const Heading = (columns: TreeColumns) => {
   const { level, name, state, cells, exceptions } = columns;
   const cluster = useCluster();
-  const areDead = [...cluster.nodes.keys()].map((node) => isDead(cluster, node));
+  const areDead = [...cluster.nodes.keys()].map((node) => isNodeDead(cluster, node));
   return (
     <Row paddingLeft={1}>
       <Spans>
@@ -77,7 +77,7 @@ const columnsOf = (state: AppState, columns: number): TreeColumns => {
   const isByLevel = ui.treeMode === 'levels';
   const indentedServices = isByLevel
     ? topology.services.map(({ name }) => ({ name, depth: 1 }))
-    : placedByDependency(dependencyForest(topology));
+    : indentByDependency(dependencyForest(topology));
   const shape: TreeShape = {
     nodes: inventory.nodes.map(({ name }) => name),
     nameColumns: nameColumnsOf(indentedServices, inventory.nodes),
@@ -86,7 +86,7 @@ const columnsOf = (state: AppState, columns: number): TreeColumns => {
     measured: measuredFigures(state),
   };
   if (sort === undefined) return treeColumns(shape, columns);
-  const longestId = [...shown(state).cluster.instances.keys()].reduce(
+  const longestId = [...displayedData(state).cluster.instances.keys()].reduce(
     (max, id) => Math.max(max, width(id)),
     0,
   );

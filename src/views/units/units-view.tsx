@@ -5,14 +5,16 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { isLinkUp } from '../../model/lookup.ts';
-import { formatAge, formatCpu, formatSize, plural } from '../../model/text/durations.ts';
+import { isSshUp } from '../../model/lookup.ts';
+import { formatAge } from '../../model/text/durations.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
-import { isInactive } from '../../model/unit.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { formatCpu, formatSize } from '../../model/text/quantities.ts';
+import { isInactive } from '../../model/unit-state.ts';
 import { condensedLog, logOf } from '../../state/pane/log.ts';
 import { selectedUnit } from '../../state/rows.ts';
-import { type AppState, isOneHost, shown } from '../../state/state.ts';
-import { type UnitRow, unitRowsOf, unitVerdict } from '../../state/units.ts';
+import { type AppState, displayedData, isOneHost } from '../../state/state.ts';
+import { type UnitRow, unitRowsOf, unitVerdict } from '../../state/unit-rows.ts';
 import { LogLines } from '../log-tail.tsx';
 import { Area, Region, Rule, Stack } from '../parts/boxes.tsx';
 import { type Columns, DataTable } from '../parts/data-table.tsx';
@@ -36,7 +38,7 @@ const nameCell = ({ listed, parent }: UnitRow) => (
 
 const stateText = ({ listed }: UnitRow, nowMs: number): string => {
   if (listed.nextMs !== undefined) return `next in ${formatAge(listed.nextMs - nowMs)}`;
-  return listed.word ?? (isInactive(listed) ? 'inactive' : listed.sub);
+  return listed.label ?? (isInactive(listed) ? 'inactive' : listed.sub);
 };
 
 const memoryText = ({ listed: { bytes } }: UnitRow) => bytes !== undefined && formatSize(bytes);
@@ -49,12 +51,12 @@ const nodesText = ({ nodes }: UnitRow): string => {
 
 const UnitTable = () => {
   const theme = useTheme();
-  const nowMs = useSelector((state) => shown(state).nowMs);
+  const nowMs = useSelector((state) => displayedData(state).nowMs);
   const hasNodes = !useSelector(isOneHost);
   const isRss = useSelector(
     ({ unitLists }) =>
       [...unitLists.values()].some((list) => list.isRss) &&
-      [...unitLists.values()].every((list) => list.isRss || list.lack),
+      [...unitLists.values()].every((list) => list.isRss || list.failure),
   );
   const freeColumns = useViewport().columns - (hasNodes ? NODES_COLUMNS + 1 : 0);
   const isWide = freeColumns >= DESCRIPTION_FROM_COLUMNS;
@@ -91,11 +93,17 @@ const gapsOf = (state: AppState): string => {
   if (state.mode.source === 'past') return 'only the watched units are recorded';
   const names = state.inventory.nodes.map(({ name }) => name);
   const gaps = Map.groupBy(names, (node) => {
-    const { lack: whyNoUnits, isCut, isRss } = state.unitLists.get(node) ?? { lack: 'not read yet' };
-    if (!isLinkUp(shown(state), node)) return 'not connected';
+    const {
+      failure: whyNoUnits,
+      isTruncated,
+      isRss,
+    } = state.unitLists.get(node) ?? { failure: 'not read yet' };
+    if (!isSshUp(displayedData(state), node)) return 'not connected';
     return (
       whyNoUnits ??
-      (isCut ? 'too many units to show all' : isRss && 'memory is summed from the processes on these nodes')
+      (isTruncated
+        ? 'too many units to show all'
+        : isRss && 'memory is summed from the processes on these nodes')
     );
   });
   const gapTexts = [...gaps].flatMap(([reason, nodes]) => (reason ? `${reason}: ${listNodes(nodes)}` : []));

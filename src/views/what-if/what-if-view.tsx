@@ -1,6 +1,6 @@
 /** The what-if page: what a stop would do, according to current data. */
 
-import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
+import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
 import type {
   Cascade,
   Loss,
@@ -9,7 +9,7 @@ import type {
   StoppedUnit,
   StopSeverity,
   WhatIf,
-} from '../../diagnose/what-if/model.ts';
+} from '../../diagnose/what-if/forecast-types.ts';
 import { leftDownText, newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -17,8 +17,8 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetPhrase, unitLabel } from '../../model/actions/action-name.ts';
-import { plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import { plural } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { selectedSubject } from '../../state/rows.ts';
 import { stopOf, whatIfOf } from '../../state/what-if.ts';
@@ -45,7 +45,7 @@ const STOP_COLUMNS: Columns<StoppedUnit> = [
 /** "4 units stop on node02, in this order", "4 units per node stop on all 3 nodes, in this order" */
 const titleText = (units: number, nodes: readonly string[], total: number): string => {
   const unitsText = `${plural(units, 'unit')}${nodes.length > 1 ? ' per node' : ''}`;
-  const nodesText = onNodes(nodes, total);
+  const nodesText = nodesPhrase(nodes, total);
   return units === 1
     ? `${unitsText} stops on ${nodesText}`
     : `${unitsText} stop on ${nodesText}, in this order`;
@@ -104,12 +104,12 @@ const QuorumFields = ({ change }: { readonly change: QuorumChange }) => {
 /** One field for each service and reason. */
 const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
   const { services } = useCluster();
-  const groups = Map.groupBy(losses, ({ service, without }) => `${service} ${without}`);
+  const groups = Map.groupBy(losses, ({ service, lostDependency }) => `${service} ${lostDependency}`);
   return (
     <Section title="Still running, but unable to work">
       {[...groups].map(([key, group]) => {
-        const { service = '', without } = group[0] ?? {};
-        const nodesText = onNodes(
+        const { service = '', lostDependency } = group[0] ?? {};
+        const nodesText = nodesPhrase(
           group.map(({ node }) => node),
           services.get(service)?.instances.length ?? 0,
         );
@@ -117,7 +117,7 @@ const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
           <Field
             key={key}
             label={service}
-          >{`${nodesText}: ${service === without ? 'no quorum' : `without ${without}`}`}</Field>
+          >{`${nodesText}: ${service === lostDependency ? 'no quorum' : `without ${lostDependency}`}`}</Field>
         );
       })}
     </Section>
@@ -136,7 +136,7 @@ const UserSection = ({ forecast }: { readonly forecast: WhatIf }) => {
       width: 20,
       gap: 0,
       tone: ({ during }) => (during === 'lost' ? 'strong' : 'plain'),
-      cell: ({ before, during }) => `${capabilityWord(before)} ${arrow} ${capabilityWord(during)}`,
+      cell: ({ before, during }) => `${capabilityLabel(before)} ${arrow} ${capabilityLabel(during)}`,
     },
     { tone: 'faint', cell: ({ because }) => because.map((name) => serviceTitle(topology, name)).join(', ') },
   ];
@@ -177,7 +177,7 @@ export const WhatIfView = () => {
       {cascades.length > 0 && <UserSection forecast={forecast} />}
       {unreachable.length > 0 && (
         <Section title="No data">
-          <Note tone="degraded">{`${onNodes(unreachable, state.inventory.nodes.length)}: unreachable, not counted.`}</Note>
+          <Note tone="degraded">{`${nodesPhrase(unreachable, state.inventory.nodes.length)}: unreachable, not counted.`}</Note>
         </Section>
       )}
       <Stack marginTop={1}>

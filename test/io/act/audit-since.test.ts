@@ -10,7 +10,7 @@ it('reads the audit back to a time, and tells if it cannot', async () => {
   const file = join(folder, 'audit.jsonl');
   expect((await readAuditSince(file, 0)).problem).toBeUndefined();
   const line = (ms: number) =>
-    `${JSON.stringify({ id: `${ms}`, ts: new Date(ms), phase: 'outcome', words: 'x'.repeat(2 ** 20) })}\n`;
+    `${JSON.stringify({ id: `${ms}`, ts: new Date(ms), phase: 'outcome', message: 'x'.repeat(2 ** 20) })}\n`;
   writeFileSync(file, [1, 2, 3].map(line).join(''));
   expect((await readAuditSince(file, 2)).entries.map(({ id }) => id)).toEqual(['2', '3']);
   expect((await readAuditSince(folder, 0)).problem).toContain('EISDIR');

@@ -1,7 +1,7 @@
 /** Sets up an action runner over real ssh. The node is a server on loopback. */
 import { onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { createLinks } from '../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../src/observe/ssh/pool.ts';
 import { type BenchOptions, type RunnerBench, runnerBench } from '../../helpers/runner-bench.ts';
 import { answer, type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 import { inventoryOf } from '../../unit/act/world.ts';
@@ -14,7 +14,7 @@ export type Bench = RunnerBench & {
 export const bench = async (options: BenchOptions = {}): Promise<Bench> => {
   const ssh = await startSshServer({ exec: (_command, channel) => answer(channel, 0) });
   onTestFinished(() => ssh.close());
-  const links = createLinks({
+  const connections = createSshPool({
     // Every node is the same server; only the connection matters here.
     nodes: inventoryOf(3).nodes.map(({ name }) => ({ name, target: 'node01' })),
     ssh: { configFile: ssh.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
@@ -22,10 +22,10 @@ export const bench = async (options: BenchOptions = {}): Promise<Bench> => {
     clock: systemClock,
     onState: () => {},
   });
-  onTestFinished(() => links.close());
+  onTestFinished(() => connections.close());
   const handle: SshServer['handle'] = (exec) =>
     ssh.handle((command, channel) =>
       command.includes(' reset-failed ') ? answer(channel, 0) : exec(command, channel),
     );
-  return { ...(await runnerBench(links, options)), server: { ...ssh, handle } };
+  return { ...(await runnerBench(connections, options)), server: { ...ssh, handle } };
 };

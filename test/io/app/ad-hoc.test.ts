@@ -3,9 +3,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { openAudit } from '../../../src/act/audit-file/audit.ts';
 import { planRollout } from '../../../src/act/rollout/plan.ts';
 import { createRollouts } from '../../../src/act/rollout/run.ts';
-import { runAndShowOutput } from '../../../src/app/remote-pages/output.ts';
+import { runAndShowOutput } from '../../../src/app/remote-pages/command-output.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { adHocCommand } from '../../../src/model/actions/own-command.ts';
+import { adHocCommand } from '../../../src/model/actions/custom-command.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
 import { linksTo } from '../../helpers/open-links.ts';
 import { runnerBench } from '../../helpers/runner-bench.ts';
@@ -18,8 +18,8 @@ const NODES = ['node01', 'node02'];
 const run = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = false } = {}) => {
   const sshd = await startSshd(`ForceCommand SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`);
   onTestFinished(() => sshd.close());
-  const { links } = linksTo(sshd.configFile, NODES);
-  const { world, runner, actions, auditFile, audited } = await runnerBench(links, { readOnly });
+  const { connections } = linksTo(sshd.configFile, NODES);
+  const { world, runner, actions, auditFile, audited } = await runnerBench(connections, { readOnly });
   const updates: Rollout[] = [];
   const rollouts = createRollouts({
     clusterName: 'test',
@@ -32,10 +32,10 @@ const run = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = 
     onRollout: (rollout) => updates.push(rollout),
   });
   const targets = NODES.map((node) => ({ kind: 'node', node }) as const);
-  const own = { ...adHocCommand(line), timeoutMs };
+  const customCommand = { ...adHocCommand(line), timeoutMs };
   const plan = planRollout({
     verb: 'run',
-    own,
+    customCommand,
     targets,
     name: 'test',
     batch: 1,

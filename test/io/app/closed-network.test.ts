@@ -48,7 +48,7 @@ const openConsole = async (address: string, port: number, poll: string) => {
   const store = () => app.store.getState().cluster.instances.get('store@node01');
   const seen = new Set<string | undefined>();
   app.store.subscribe(() => seen.add(store()?.verdict));
-  await app.links?.preflight({ interactive: false, write: () => {} });
+  await app.connections?.preflight({ interactive: false, write: () => {} });
   app.start();
   return { app, sshd, directory, store, seen };
 };

@@ -45,7 +45,7 @@ it('polls a failing check again at each new connection', async () => {
   app.start();
   await expect.poll(() => polls).toBeGreaterThan(0);
   for (let connections = 0; connections < 2; connections += 1) {
-    await expect.poll(() => app.links?.states().get('node01')?.state).toBe('up');
+    await expect.poll(() => app.connections?.states().get('node01')?.state).toBe('up');
     const before = polls;
     server.drop();
     await expect.poll(() => polls).toBeGreaterThan(before);

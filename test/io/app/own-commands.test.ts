@@ -7,12 +7,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { withUnits } from '../../../src/act/plan/steps.ts';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
+import { withWatchedUnit } from '../../../src/config/extra-units.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { withUnit } from '../../../src/config/more-units.ts';
 import { beginFile } from '../../../src/history/recording/encode.ts';
 import { withAction } from '../../../src/model/actions/rollouts.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 import { type ClusterNode, THIS_HOST } from '../../../src/model/inventory.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
 import { isRemotePageOpen } from '../../../src/state/remote-page.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { linksTo } from '../../helpers/open-links.ts';
@@ -70,7 +70,7 @@ it('are planned like a restart, on the leader if they are for one node, and not 
 it('fold equal output, clean it, and end what prints or runs without end', async () => {
   const sshd = await startSshd();
   onTestFinished(() => sshd.close());
-  const { link } = linksTo(sshd.configFile);
+  const { connection } = linksTo(sshd.configFile);
   const pageOf = async (run: readonly string[], timeout = '20s'): Promise<string> => {
     const command = JSON.stringify({ name: 'look', key: 'B', run, changes: false, timeout });
     const { store, screen } = consoleWith(`nodes: [a]\ncommands: [${command}]`, true);
@@ -78,7 +78,7 @@ it('fold equal output, clean it, and end what prints or runs without end', async
     const { remotePage, cluster } = store.getState();
     if (remotePage === undefined) throw new Error('nothing is read');
     const lines = await readPage(remotePage.request, cluster, (node) =>
-      node === 'node03' ? undefined : link,
+      node === 'node03' ? undefined : connection,
     );
     store.dispatch({ kind: 'remote-page', remotePage: { ...remotePage, lines } });
     const page = screen.text();
@@ -97,7 +97,7 @@ it('fold equal output, clean it, and end what prints or runs without end', async
 
 it('fail with the exit code, and a reboot fails if the node has no new boot', async () => {
   const { server, runner, planOf, audited } = await bench();
-  const own = {
+  const customCommand = {
     name: 'x',
     services: [],
     run: ['x'],
@@ -106,21 +106,21 @@ it('fail with the exit code, and a reboot fails if the node has no new boot', as
     reboots: false,
     timeoutMs: 300,
   };
-  const plan = planOf({ verb: 'run', own, target: { kind: 'node', node: 'node02' } });
+  const plan = planOf({ verb: 'run', customCommand, target: { kind: 'node', node: 'node02' } });
   server.handle((_command, channel) => answer(channel, 3));
-  expect(await runner.execute(plan)).toMatchObject({ outcome: 'failed', words: 'exit 3' });
+  expect(await runner.execute(plan)).toMatchObject({ outcome: 'failed', message: 'exit 3' });
   expect(audited()[0]).toMatchObject({
     verb: 'run',
-    own: 'x',
+    customCommand: 'x',
     commands: [['timeout', '-k', '2', '0.3', 'x']],
   });
   server.handle((_command, channel) => answer(channel, 0));
   const action = await runner.execute(
-    planOf({ verb: 'run', own: { ...own, reboots: true }, target: plan.target }),
+    planOf({ verb: 'run', customCommand: { ...customCommand, reboots: true }, target: plan.target }),
   );
   expect(action).toMatchObject({
     outcome: 'timeout',
-    words: expect.stringContaining('not back with a new boot'),
+    message: expect.stringContaining('not back with a new boot'),
   });
 });
 
@@ -139,7 +139,7 @@ it('warn before they reboot the console’s host, and count what stays down or i
   const reboot = (change: Partial<ClusterNode>, cluster = healthy) => {
     const nodes = cluster.inventory.nodes.map((node) => ({ ...node, ...change }));
     return planAction({
-      ...{ verb: 'run', own: { ...OWN, reboots: true }, target: { kind: 'node', node: 'node02' } },
+      ...{ verb: 'run', customCommand: { ...OWN, reboots: true }, target: { kind: 'node', node: 'node02' } },
       cluster: { ...cluster, inventory: { ...cluster.inventory, nodes } },
       sudo: true,
     });
@@ -157,17 +157,17 @@ it('do not call a service healthy that stays down', async () => {
   });
   const target = { kind: 'instance', service: 'fiberlb', node: 'node02' } as const;
   const action = await runner.execute(
-    planOf({ verb: 'run', own: { ...OWN, services: ['fiberlb'] }, target }),
+    planOf({ verb: 'run', customCommand: { ...OWN, services: ['fiberlb'] }, target }),
   );
-  expect(action.words).toBe('exit 0; still stopped: fiberlb');
+  expect(action.message).toBe('exit 0; still stopped: fiberlb');
 });
 
 it('an opened unit need not run, even if it must on other nodes', () => {
   const loaded = load('nodes: [a]\ntopology: plasmacloud');
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
-  const { topology } = withUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });
+  const { topology } = withWatchedUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });
   const services = topology.services.map((one) => ({ ...one, job: false }));
-  const next = withUnit(
+  const next = withWatchedUnit(
     { ...loaded.config, topology: { ...topology, services } },
     { unit: 'cron.service', nodes: ['a'] },
   );
@@ -184,16 +184,16 @@ it.each([
   server.handle((command, channel) =>
     command.endsWith(' x') ? answer(channel, exitCode, '', `${said}\n`) : answer(channel, 0),
   );
-  const plan = planOf({ verb: 'run', own: OWN, target: { kind: 'node', node: 'node02' } });
+  const plan = planOf({ verb: 'run', customCommand: OWN, target: { kind: 'node', node: 'node02' } });
   for (const runs of [1, 2]) {
     expect(await runner.execute(plan)).toMatchObject({
       outcome: 'failed',
-      words: `exit ${exitCode}: ${said}`,
+      message: `exit ${exitCode}: ${said}`,
     });
     expect(server.commands().filter((command) => command.endsWith(' x'))).toHaveLength(runs);
   }
   expect(server.connections()).toBe(1);
-  expect(audited().at(-1)).toMatchObject({ outcome: 'failed', words: `exit ${exitCode}`, exitCode });
+  expect(audited().at(-1)).toMatchObject({ outcome: 'failed', message: `exit ${exitCode}`, exitCode });
 });
 
 it.each([0, 3])(
@@ -202,9 +202,9 @@ it.each([0, 3])(
     const { server, runner, planOf, audited } = await bench();
     server.handle((_command, channel) => answer(channel, exitCode, 'hunter2\n'));
     const action = await runner.execute(
-      planOf({ verb: 'run', own: OWN, target: { kind: 'node', node: 'node02' } }),
+      planOf({ verb: 'run', customCommand: OWN, target: { kind: 'node', node: 'node02' } }),
     );
-    expect(action.words).toMatch(/: hunter2$/u);
+    expect(action.message).toMatch(/: hunter2$/u);
 
     const before = sampleStore('healthy').getState();
     const after = { ...before, rollouts: withAction([], action) };

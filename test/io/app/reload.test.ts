@@ -104,21 +104,21 @@ it('sends a changed token with the next checks', async () => {
 
 it('drops the data from ssh when ssh is turned off', async () => {
   const { app, load, observed } = setUp();
-  const link = () => app.store.getState().facts.links.get('node01')?.state;
+  const connection = () => app.store.getState().facts.connections.get('node01')?.state;
   app.start();
-  void app.links?.preflight({ interactive: false, write: () => {} });
+  void app.connections?.preflight({ interactive: false, write: () => {} });
   // The connecting state was just reported, and waits for the next frame.
-  expect(link()).toBe('none');
+  expect(connection()).toBe('none');
   app.reload(load('topology: plasmacloud\nnodes: [node01]\nssh: { enabled: false }\n'));
-  expect(app.links).toBeUndefined();
-  expect(observed.map(({ kind }) => kind)).toContain('link');
+  expect(app.connections).toBeUndefined();
+  expect(observed.map(({ kind }) => kind)).toContain('connection');
   const before = observed.length;
   await expect.poll(() => observed.slice(before).some(({ kind }) => kind === 'probe')).toBe(true);
-  expect(link()).toBe('none');
+  expect(connection()).toBe('none');
   expect(app.store.getState().facts.pushed.size).toBe(0);
 
   app.reload(load('nodes: [node01]\n'));
-  await expect.poll(link).not.toBe('none');
+  await expect.poll(connection).not.toBe('none');
 });
 
 it('reports a missing configuration file instead of searching for another one', () => {

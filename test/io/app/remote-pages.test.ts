@@ -7,7 +7,7 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { palette } from '../../helpers/keys.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
@@ -16,13 +16,13 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 const pageOf = async (...texts: readonly string[]): Promise<string> => {
   const root = mkdtempSync(join(tmpdir(), 'plasmatop-remotePage-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const link = (node: string): Link => {
+  const connection = (node: string): SshConnection => {
     const folder = join(root, node);
     mkdirSync(folder);
     writeFileSync(join(folder, 'app.conf'), texts[Number(node.slice(-1)) - 1] ?? '');
     const script = `#!/bin/sh\necho Id=app.service; echo EnvironmentFiles=${folder}/app.conf\n`;
     writeFileSync(join(folder, 'systemctl'), script, { mode: 0o755 });
-    const runLine: Link['runLine'] = async (line) => {
+    const runLine: SshConnection['runLine'] = async (line) => {
       const env = { PATH: `${folder}:/usr/bin:/bin` };
       const {
         stdout,
@@ -36,14 +36,14 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
       spareChannels: () => 2,
       runLine,
       run: (words, options) => runLine(remoteCommand(words), options),
-    } as Link;
+    } as SshConnection;
   };
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
   expect(screen.press(...palette('diff'))).toContain('Reading from the nodes');
   const { remotePage, cluster } = store.getState();
   if (remotePage === undefined) throw new Error('nothing is read');
-  const lines = await readPage(remotePage.request, cluster, link);
+  const lines = await readPage(remotePage.request, cluster, connection);
   store.dispatch({ kind: 'remote-page', remotePage: { ...remotePage, lines } });
   return screen.text();
 };

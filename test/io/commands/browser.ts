@@ -13,7 +13,7 @@ export type Seen = {
   readonly tags: readonly string[];
   readonly text: string;
   /** The search of the browser finds the words. */
-  readonly isFound: boolean;
+  readonly isDiscovered: boolean;
   /** Those that are visible. */
   readonly pictures: readonly {
     readonly width: number;
@@ -40,7 +40,7 @@ const measure = (words) => {
     beyond: scrollWidth - clientWidth,
     tags: [...new Set([...page.querySelectorAll('*')].map(({ localName }) => localName))],
     text: page.body.innerText,
-    isFound: view.find(words),
+    isDiscovered: view.find(words),
     pictures: pictures.filter(({ width }) => width > 0),
   };
 };

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { commandReferences, ENVIRONMENT } from '../../../scripts/command-reference.ts';
 import { commandsDocument } from '../../../scripts/generate-command-docs.ts';
 import { manPage, roff } from '../../../scripts/man-page.ts';
-import { everywhere } from '../../../src/commands/command-line/flags.ts';
+import { globalFlags } from '../../../src/commands/command-line/flags.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
@@ -24,7 +24,7 @@ describe('generated pages', () => {
 
   it('list each flag once in docs/commands.md', () => {
     const items = read('docs/commands.md').matchAll(/^- `(?:-\w, )?--([a-z-]+)/gmu);
-    const flags = new Set([everywhere, ...all.map((spec) => spec.flags)].flatMap(Object.keys));
+    const flags = new Set([globalFlags, ...all.map((spec) => spec.flags)].flatMap(Object.keys));
     expect([...items].map(([, name]) => name).sort()).toEqual([...flags].sort());
   });
 

@@ -11,7 +11,7 @@ const findings = z.array(
   z.strictObject({
     check: z.string(),
     state: z.enum(['ok', 'warning', 'failed', 'skipped']),
-    words: z.string().min(1),
+    message: z.string().min(1),
     ms: z.number().optional(),
     remedy: z.string().min(1).optional(),
   }),
@@ -38,7 +38,9 @@ const examine = async (scenario: string, edits: Edits = {}, mode = 0o600) => {
   const { exitCode, stdout } = await runInside(['doctor', '--json', '--config', configFile]);
   const { here, nodes } = report.parse(JSON.parse(stdout));
   const lines = [{ name: 'here', findings: here }, ...nodes].flatMap(({ name, findings }) =>
-    findings.map(({ check, state, words, remedy = '' }) => `${name} ${check}: ${state}: ${words}; ${remedy}`),
+    findings.map(
+      ({ check, state, message, remedy = '' }) => `${name} ${check}: ${state}: ${message}; ${remedy}`,
+    ),
   );
   return { exitCode, text: lines.join('\n') };
 };

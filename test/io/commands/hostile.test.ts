@@ -74,7 +74,7 @@ const ANSWERS: Record<string, [Reply, RegExp]> = {
   extension: [flood(`${CHUNKED}2;`, 'x'), TOO_LARGE],
   headers: [flood('HTTP/1.1 200 OK\r\n', 'x: y\r\n'), TOO_LARGE],
   hints: [flood('', 'HTTP/1.1 103 Early Hints\r\nlink: </x>\r\n\r\n'), TOO_LARGE],
-  words: [flood('HTTP/1.1 200 ', 'O'), TOO_LARGE],
+  message: [flood('HTTP/1.1 200 ', 'O'), TOO_LARGE],
   // The second answer was not requested, and must never count.
   eager: [send(http('{"status":"broken"}') + http('{"status":"healthy"}')), /^degraded status broken/u],
   upgrade: [send('HTTP/1.1 101 On\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'), /^down answers with 100/u],
@@ -84,7 +84,9 @@ const ANSWERS: Record<string, [Reply, RegExp]> = {
 
 const tlsRecord = (type: number, bytes: readonly number[]): Buffer =>
   Buffer.from([type, 3, 3, bytes.length >> 8, bytes.length & 0xff, ...bytes]);
-const [CHANGE_CIPHER, ALERT, HANDSHAKE] = [20, 21, 22];
+const CHANGE_CIPHER = 20;
+const ALERT = 21;
+const HANDSHAKE = 22;
 const SSL3_HELLO = [2, 0, 0, 38, 3, 0, ...Array(32).fill(7), 0, 0xc0, 0x2f, 0];
 
 /** What answers the first message of the TLS handshake. */
@@ -202,8 +204,8 @@ it('says of each hostile node whether it can be read', async () => {
   const { nodes } = await statusOf([{ name: 'web', unit: 'web.service' }], config, {
     ssh_config: hosts.join('\n'),
   });
-  type Node = { name: string; link: { state: string; failure?: { detail: string } } };
-  expect(nodes.map(({ name, link }: Node) => [name, link.failure?.detail ?? link.state])).toEqual(
-    attacks.map(([name, [, says]]) => [name, expect.stringMatching(says)]),
-  );
+  type Node = { name: string; connection: { state: string; failure?: { detail: string } } };
+  expect(
+    nodes.map(({ name, connection }: Node) => [name, connection.failure?.detail ?? connection.state]),
+  ).toEqual(attacks.map(([name, [, says]]) => [name, expect.stringMatching(says)]));
 });

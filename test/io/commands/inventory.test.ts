@@ -24,10 +24,10 @@ it('logs in through the jump host of an inventory, and names the program beside 
   expect(here).toContainEqual({
     check: 'blind spot',
     state: 'warning',
-    words: expect.stringContaining(why),
+    message: expect.stringContaining(why),
     remedy: expect.stringContaining('ansible-inventory'),
   });
   expect(nodes[0].findings).toContainEqual(
-    expect.objectContaining({ check: 'ssh', state: 'ok', words: expect.stringMatching(/through jump$/u) }),
+    expect.objectContaining({ check: 'ssh', state: 'ok', message: expect.stringMatching(/through jump$/u) }),
   );
 });

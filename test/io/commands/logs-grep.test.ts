@@ -1,7 +1,7 @@
 /** Searches over ssh the journals of nodes that answer as real ones did. */
 import { expect, it, onTestFinished } from 'vitest';
-import type { LogBatch, LogSource } from '../../../src/logs/model.ts';
-import { searchJournals } from '../../../src/observe/systemd/journal-search.ts';
+import type { LogBatch, LogSource } from '../../../src/logs/log-types.ts';
+import { searchJournals } from '../../../src/observe/journal/journal-search.ts';
 import { linksTo } from '../../helpers/open-links.ts';
 import { answer, startSshServer } from '../../helpers/ssh-server.ts';
 
@@ -32,16 +32,16 @@ it.each([
         : answer(channel, code, stdout, stderr === HINT && command.includes('json') ? '' : stderr),
   });
   onTestFinished(() => server.close());
-  const { link } = linksTo(server.configFile);
+  const { connection } = linksTo(server.configFile);
   const heard: [LogBatch, LogSource][] = [];
   await searchJournals(
     [{ node: 'node01', units: [] }],
     { pattern: 'memory', withinMs: 1000, lines: 1 },
     {
-      link: () => link,
+      connection: () => connection,
       sudo: true,
       signal: new AbortController().signal,
-      found: (...one) => heard.push(one),
+      onResult: (...one) => heard.push(one),
     },
   );
   expect(heard[0]?.[0].entries.map(({ line }) => line.unit)).toEqual(units);
@@ -61,16 +61,16 @@ it.each([
           : answer(channel, 0, entry({ _TRANSPORT: 'kernel' })),
     });
     onTestFinished(() => server.close());
-    const { link } = linksTo(server.configFile);
+    const { connection } = linksTo(server.configFile);
     const heard: unknown[] = [];
     await searchJournals(
       [{ node: 'node01', units: [] }],
       { pattern, withinMs: 1000, lines: 1 },
       {
-        link: () => link,
+        connection: () => connection,
         sudo: false,
         signal: new AbortController().signal,
-        found: ({ entries }, source) => heard.push(entries.length, source.state),
+        onResult: ({ entries }, source) => heard.push(entries.length, source.state),
       },
     );
     expect(heard).toEqual([1, state]);

@@ -9,7 +9,8 @@ import { openSimulated } from '../../sim/harness/simulated.ts';
 import { openInBrowser } from './browser.ts';
 
 /** Harmless, but a page that took it for markup would have these elements. */
-const [NAME, REASON] = ['<b>demo</b>', 'ticket <i>4711</i>'];
+const NAME = '<b>demo</b>';
+const REASON = 'ticket <i>4711</i>';
 
 describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
   it('can be read and searched on a phone and a desk, and shows markup in names and reasons as text', async () => {
@@ -27,8 +28,8 @@ describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
     const page = readFileSync(join(directory, 'incident.html'), 'utf8');
     expect(page).not.toMatch(/<script|src=|href=|url\(/u);
     for (const width of [360, 1000]) {
-      const { beyond, isFound, pictures, tags, text } = await openInBrowser(page, width, noQuorum(1, 3));
-      expect({ beyond, isFound }).toEqual({ beyond: 0, isFound: true });
+      const { beyond, isDiscovered, pictures, tags, text } = await openInBrowser(page, width, noQuorum(1, 3));
+      expect({ beyond, isDiscovered }).toEqual({ beyond: 0, isDiscovered: true });
       for (const words of ['Why did it happen?', NAME, REASON]) expect(text).toContain(words);
       for (const tag of ['b', 'i', 'script', 'link', 'img', 'a']) expect(tags).not.toContain(tag);
       expect(pictures.map(({ label }) => label)).toContainEqual(
@@ -41,6 +42,6 @@ describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
   it('stays as wide as a phone, however long a name in a table is', async () => {
     const rows = [['03:09:58', 'longname'.repeat(8)]];
     const page = toHtml('incident', [{ kind: 'table', head: ['when', 'where'], rows }]);
-    expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ beyond: 0, isFound: true });
+    expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ beyond: 0, isDiscovered: true });
   });
 });

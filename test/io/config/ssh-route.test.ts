@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { sshRoutes } from '../../../src/config/ssh-route.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { effectiveSsh } from '../../../src/observe/ssh/effective.ts';
+import { effectiveSsh } from '../../../src/observe/ssh/effective-config.ts';
 
 it('leads where ssh leads', async () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-route-'));

@@ -47,7 +47,7 @@ describe('a steady demo', () => {
       { ...target, spec: { ...target.spec, query: 'nosuch.local' } },
       new AbortController().signal,
     );
-    expect(result).toMatchObject({ ok: false, answer: { kind: 'dns', rcode: 'NXDOMAIN' } });
+    expect(result).toMatchObject({ ok: false, response: { kind: 'dns', rcode: 'NXDOMAIN' } });
   });
 
   test('lists the services of each node in its configuration', async () => {
@@ -163,7 +163,7 @@ test('world time follows the clock at the given speed', async () => {
     ...systemClock,
     now: () => Date.now(),
     monotonic: () => monotonicMs,
-    served: () => monotonicMs,
+    activeMs: () => monotonicMs,
   };
   const demo = await startTestDemo({ scenario: 'quorum-loss', speed: 10, clock });
   expect((await get(demo, 'node02', 2379, '/health')).status).toBe(200);

@@ -7,13 +7,13 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { knownSoftware } from '../../../src/config/topology/known.ts';
+import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { skipRejected } from '../../../src/discovery/rejections.ts';
-import { topologyText } from '../../../src/discovery/write-files.ts';
+import { topologyText } from '../../../src/discovery/render-yaml.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Credentials } from '../../../src/observe/checks/dial.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
@@ -141,7 +141,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     await waitFor(async () =>
       expect(await ask(chosen)).toMatchObject({
         failure: { detail: 'no server for pages (1 DOWN, 1 MAINT)' },
-        answer: {
+        response: {
           body: expect.stringMatching(/^pages\/web1 DOWN\npages\/web2 MAINT\npages\/BACKEND DOWN\n/u),
         },
       }),

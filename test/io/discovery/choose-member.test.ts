@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import type { KnownSoftware } from '../../../src/config/topology/known.ts';
-import { chooseAmong } from '../../../src/discovery/choose-checks.ts';
-import { targetOf } from '../../../src/discovery/chosen-check.ts';
+import type { KnownSoftware } from '../../../src/config/topology/known-software.ts';
+import { chooseChecksAmongMembers } from '../../../src/discovery/choose-checks.ts';
+import { probeTargetOf } from '../../../src/discovery/chosen-check.ts';
 import { type DraftService, draftOf } from '../../../src/discovery/draft.ts';
 import { withMemberships } from '../../../src/discovery/groups.ts';
-import { topologyText } from '../../../src/discovery/write-files.ts';
-import { readAnswer } from '../../../src/facts/answer.ts';
+import { topologyText } from '../../../src/discovery/render-yaml.ts';
+import { interpretResponse } from '../../../src/facts/health-response.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import { known } from '../../helpers/known.ts';
@@ -48,7 +48,8 @@ const choose = async (software: KnownSoftware, ...members: readonly (Pages | typ
     return made;
   };
   // Only a question that is never answered gets the short time limit, so the speed of the machine does not matter.
-  const [patient, hasty] = [proberWith(30_000), proberWith(50)];
+  const patient = proberWith(30_000);
+  const hasty = proberWith(50);
   const probe: Prober['probe'] = (target, stopped) => {
     const hangs = members[asked.findIndex(({ node }) => node === target.node)] === HANGS;
     return (hangs && target.spec.kind !== 'tcp' ? hasty : patient).probe(target, stopped);
@@ -58,11 +59,11 @@ const choose = async (software: KnownSoftware, ...members: readonly (Pages | typ
   if (found === undefined || model === undefined) throw new Error('there is no member');
   const service: DraftService = {
     ...found,
-    known: { ...software, checks: software.checks.map((check) => ({ ...check, port })) },
+    software: { ...software, checks: software.checks.map((check) => ({ ...check, port })) },
     ports: new Map(asked.map(({ node }) => [node, [port]])),
     localPorts: [],
   };
-  const chosen = await chooseAmong(service, model, asked, { ...patient, probe }, signal);
+  const chosen = await chooseChecksAmongMembers(service, model, asked, { ...patient, probe }, signal);
   const checks = new Map([[service.name, chosen]]);
   const text = topologyText({ draft: { services: [service], gaps: [] }, checks, nodes: [], silent: [] }, 'x');
   return { chosen, text, probe, model };
@@ -99,8 +100,8 @@ it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
 it('counts the members that etcd lists, also one that never started, but no learner', async () => {
   const { chosen, probe, model } = await choose(etcd, ETCD);
   const sizes = chosen.map(async ({ check }) => {
-    const target = targetOf('etcd', model, check);
-    return readAnswer(target.spec, await probe(target, signal)).clusterSize;
+    const target = probeTargetOf('etcd', model, check);
+    return interpretResponse(target.spec, await probe(target, signal)).clusterSize;
   });
   expect(await Promise.all(sizes)).toEqual([undefined, undefined, 3]);
 });
@@ -118,10 +119,10 @@ it.each([
 });
 
 it('keeps members together that list each other, although they have no connections now', () => {
-  const services = draftOf(shop()).services.map((service) => ({ ...service, isApart: true }));
+  const services = draftOf(shop()).services.map((service) => ({ ...service, hasUnconnectedMembers: true }));
   const memberships = new Map([['etcd.service', new Map([['node01', { ids: ['1', '2', '3'] }]])]]);
   const together = withMemberships({ services, gaps: [] }, memberships).services.filter(
-    ({ isApart }) => !isApart,
+    ({ hasUnconnectedMembers }) => !hasUnconnectedMembers,
   );
   expect(together.map(({ name }) => name)).toEqual(['etcd']);
 });

@@ -1,12 +1,12 @@
 /** Reads configuration files in a real shell, and concludes the dependencies from them. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { withConfigurations } from '../../../src/discovery/configuration.ts';
-import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
-import { placeholderUnit } from '../../../src/discovery/node-answers.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { placeholderUnit } from '../../../src/discovery/node-queries.ts';
+import { withConfigurations } from '../../../src/discovery/server-configuration.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { configuredNode, shownUnit } from '../../helpers/configured-node.ts';
 
 const running = (name: string): FoundUnit => ({
@@ -95,7 +95,12 @@ it('names a file that the account may not read', async () => {
   node.write('a.cfg', '', 0);
   const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('haproxy')]));
   const nodes = [nodeOf(1, [[unit as FoundUnit, 80]])];
-  const { services } = describe({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] }).topology;
+  const { services } = toDiscoveredTopology({
+    draft: draftOf(nodes),
+    checks: new Map(),
+    nodes,
+    silent: [],
+  }).topology;
   expect(services[0]?.unanswered).toContain(
     'its sites may be unknown. Remedy: let this account read ROOT/a.cfg',
   );
@@ -135,7 +140,12 @@ it('puts callers above what they call, although no connection is open', async ()
     [running('memcached'), 11_211],
   ];
   const nodes = [nodeOf(1, web, [6432]), nodeOf(2, [[running('pgbouncer'), 6432]])];
-  const { services } = describe({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] }).topology;
+  const { services } = toDiscoveredTopology({
+    draft: draftOf(nodes),
+    checks: new Map(),
+    nodes,
+    silent: [],
+  }).topology;
   expect(
     services.map(({ name, level, needs, mayNeed = [] }) => [name, level, [...needs, ...mayNeed]]),
   ).toEqual([

@@ -4,7 +4,7 @@ import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 
 const UNITS = ['haproxy', 'mariadb'].map((name) =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=notify', ''].join('\n'),
@@ -28,16 +28,16 @@ it('finds what a load balancer checks also if it has checked nothing before the 
       'plasmatop:end',
     ].join('\n');
   };
-  const linkTo = (node: string): Link =>
+  const linkTo = (node: string): SshConnection =>
     ({
       state: () => ({ state: 'up' }),
       isIndirect: async () => false,
       forward: async () => ({ ok: false, failure: { kind: 'refused', detail: 'refused', remedy: '' } }),
       runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(node, question) }),
-    }) as unknown as Link;
+    }) as unknown as SshConnection;
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 100, clock: systemClock, random: Math.random },
-    link: linkTo,
+    connection: linkTo,
   });
   const nodes = [
     { name: 'a', address: '10.0.0.1' },
@@ -47,7 +47,7 @@ it('finds what a load balancer checks also if it has checked nothing before the 
   const needs: (readonly string[])[] = [];
   for await (const { draft } of discover({
     nodes: () => nodes,
-    link: linkTo,
+    connection: linkTo,
     prober,
     signal,
     rounds: 6,

@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { differences } from '../../../src/commands/discover/differences.ts';
-import { knownSoftware } from '../../../src/config/topology/known.ts';
-import { describe } from '../../../src/discovery/describe.ts';
+import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { groupUnits } from '../../../src/discovery/group-units.ts';
-import { askGroup, type GroupAnswer, groupsIn } from '../../../src/discovery/groups.ts';
-import { topologyText } from '../../../src/discovery/write-files.ts';
+import { type GroupReport, groupsIn, queryMemberGroup } from '../../../src/discovery/groups.ts';
+import { topologyText } from '../../../src/discovery/render-yaml.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { createServers } from '../../helpers/servers.ts';
 
 const servers = createServers();
@@ -31,7 +31,7 @@ const page =
     );
 
 /** A node on which this unit listens on `port`. */
-const linkOf = (unit: string, port: number): Link => {
+const linkOf = (unit: string, port: number): SshConnection => {
   const answer = (question: string): string => {
     if (question.includes('--user')) return '';
     if (question.includes('plasmatop:units'))
@@ -47,7 +47,7 @@ const linkOf = (unit: string, port: number): Link => {
     state: () => ({ state: 'up' }),
     isIndirect: async () => false,
     runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
-  } as unknown as Link;
+  } as unknown as SshConnection;
 };
 
 /** Searches on nodes at 127.0.0.1, 127.0.0.2 and so on. */
@@ -57,9 +57,15 @@ const follow = (
   nodes: readonly string[],
   rounds: number,
 ): AsyncGenerator<DiscoveryResult> => {
-  const link = linkOf(unit, port);
+  const connection = linkOf(unit, port);
   const prober = createProber({
-    ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5, link: () => link },
+    ...{
+      tls: { insecure: false },
+      timeoutMs: 5000,
+      clock: systemClock,
+      random: () => 0.5,
+      connection: () => connection,
+    },
   });
   const end = new AbortController();
   onTestFinished(async () => {
@@ -68,7 +74,7 @@ const follow = (
   });
   return discover({
     nodes: () => nodes.map((name, index) => ({ name, address: `127.0.0.${index + 1}` })),
-    ...{ link: () => link, prober, signal: end.signal, rounds },
+    ...{ connection: () => connection, prober, signal: end.signal, rounds },
   });
 };
 
@@ -81,13 +87,13 @@ const search = async (unit: string, port: number, nodes: readonly string[]): Pro
 };
 
 const placesOf = (found: DiscoveryResult): Readonly<Record<string, string>> => {
-  const { nodes } = describe(found);
+  const { nodes } = toDiscoveredTopology(found);
   return Object.fromEntries(nodes.map(({ name, services }) => [name, services?.join(' ') ?? '']));
 };
 
 /** The configuration that is written for it. */
 const configOf = (found: DiscoveryResult): Parameters<typeof differences>[0] => {
-  const { topology, nodes } = describe(found);
+  const { topology, nodes } = toDiscoveredTopology(found);
   const inventory = nodes.map(({ name, services = [] }) => ({
     ...{ name, address: name, services, ports: new Map(), tags: [] },
   }));
@@ -111,7 +117,7 @@ it('takes Patroni clusters for a service each, with the name of its scope', asyn
   expect(placesOf(found)).toEqual({
     ...{ a: 'patroni-orders', b: 'patroni-orders', c: 'patroni-users', d: 'patroni-users' },
   });
-  const { services } = describe(found).topology;
+  const { services } = toDiscoveredTopology(found).topology;
   expect(services.map(({ title, unit, quorum }) => [title, unit, quorum])).toEqual([
     ['Patroni orders', 'patroni.service', { votes: 1 }],
     ['Patroni users', 'patroni.service', { votes: 1 }],
@@ -162,7 +168,7 @@ it('takes the replica sets of a MongoDB for a service each, and those of one set
   expect(placesOf(await found('shop', 'shop'))).toEqual({ a: 'mongod', b: 'mongod' });
   const alone = await found('shop', 'cart');
   expect(placesOf(alone)).toEqual({ a: 'mongod', b: 'mongod' });
-  expect(describe(alone).topology.services[0]).not.toHaveProperty('quorum');
+  expect(toDiscoveredTopology(alone).topology.services[0]).not.toHaveProperty('quorum');
 });
 
 /** Of etcd 3.4.16 and ZooKeeper 3.8.0. */
@@ -195,10 +201,10 @@ const membersOf = async (name: keyof typeof MEMBERS, text: string): Promise<read
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },
   });
-  const service = { name, known: { ...known, group: { ...known.group, port } } };
+  const service = { name, software: { ...known, group: { ...known.group, port } } };
   const member = { node: 'a', host: '127.0.0.1' };
   const { signal } = new AbortController();
-  const answer = await askGroup(service, [], member, (same) => same, prober, signal);
+  const answer = await queryMemberGroup(service, [], member, (same) => same, prober, signal);
   await prober.close();
   return answer?.ids ?? [];
 };
@@ -221,7 +227,7 @@ const said = (members: Readonly<Record<string, readonly string[]>>) =>
   new Map([
     [
       'etcd.service',
-      new Map(Object.entries(members).map(([node, ids]): [string, GroupAnswer] => [node, { ids }])),
+      new Map(Object.entries(members).map(([node, ids]): [string, GroupReport] => [node, { ids }])),
     ],
   ]);
 
@@ -244,7 +250,7 @@ it('joins the members that know each other, and names a group by its nodes', () 
 it('cuts the long name of a group between two characters', () => {
   const name = `${'x'.repeat(38)}🦀🦀`;
   const members = new Map([
-    ...['a', 'b'].map((node): [string, GroupAnswer] => [node, { name, ids: [name] }]),
+    ...['a', 'b'].map((node): [string, GroupReport] => [node, { name, ids: [name] }]),
     ['c', { name: 'cart', ids: ['cart'] }],
   ]);
   const [first] = groupsIn(new Map([['patroni.service', members]])).get('patroni.service') ?? [];

@@ -4,12 +4,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import type { KnownSoftware } from '../../../src/config/topology/known.ts';
+import type { KnownSoftware } from '../../../src/config/topology/known-software.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
-import { targetOf } from '../../../src/discovery/chosen-check.ts';
+import { probeTargetOf } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { readAnswer } from '../../../src/facts/answer.ts';
+import { interpretResponse } from '../../../src/facts/health-response.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
 import { known } from '../../helpers/known.ts';
@@ -43,13 +43,14 @@ const program = async (pageAt: (path: string) => Page, software?: KnownSoftware)
   const [some] = draftOf(shop()).services;
   if (some === undefined) throw new Error('the shop has no services');
   const ports = new Map([[at.node, [(server.address() as AddressInfo).port]]]);
-  const service = { ...some, known: software, ports, localPorts: [], peerPorts: [] };
+  const service = { ...some, software, ports, localPorts: [], peerPorts: [] };
   /** Chooses the check. `says` gives its reason at the time of the call. */
   return async () => {
     const [chosen] = await chooseChecks(service, at, prober, signal);
     if (chosen === undefined) throw new Error('no check was chosen');
-    const target = targetOf('svc', at, chosen.check);
-    const says = async () => reasonText(readAnswer(target.spec, await prober.probe(target, signal)).reason);
+    const target = probeTargetOf('svc', at, chosen.check);
+    const says = async () =>
+      reasonText(interpretResponse(target.spec, await prober.probe(target, signal)).reason);
     return { kind: chosen.check.kind, says };
   };
 };

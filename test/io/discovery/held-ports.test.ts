@@ -7,10 +7,10 @@ import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
-import { linesOf } from '../../../src/observe/systemd/parts.ts';
-import { queuesCollector } from '../../../src/observe/systemd/queues.ts';
-import { ABANDONED_COMMAND, queueContentOf } from '../../../src/observe/systemd/unused-ports.ts';
+import { linesOf } from '../../../src/observe/collect/parts.ts';
+import { queuesCollector } from '../../../src/observe/sockets/accept-queues.ts';
+import { ABANDONED_COMMAND, queueContentOf } from '../../../src/observe/sockets/unused-ports.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
 import { topologyOf } from '../../unit/diagnose/shop.ts';
@@ -34,7 +34,7 @@ const shell = (line: string): string => execFileSync('sh', ['-c', line], { encod
 const queueLength = (port: number): number => Number(shell(`ss -Hltn sport :${port}`).split(/\s+/u)[1]);
 
 /** A node on which the port belongs to importer.service. `ss` is real, apart from the unit that it names. */
-const nodeWith = (port: number): Link => {
+const nodeWith = (port: number): SshConnection => {
   const answer = (line: string): string => {
     if (line.startsWith('ss '))
       return shell(`${line} | grep ':${port} ' | sed 's|$| ${CGROUP}|; s|cgroup:[^ ]* ||'`);
@@ -46,7 +46,7 @@ const nodeWith = (port: number): Link => {
   };
   const runLine = async (line: string) => ({ ok: true, exitCode: 0, stderr: '', stdout: answer(line) });
   const run = (command: readonly string[]) => runLine(command.join(' '));
-  return { state: () => ({ state: 'up' }), runLine, run } as unknown as Link;
+  return { state: () => ({ state: 'up' }), runLine, run } as unknown as SshConnection;
 };
 
 const discoveredChecks = async (port: number) => {
@@ -59,7 +59,7 @@ const discoveredChecks = async (port: number) => {
   const { signal } = new AbortController();
   const nodes = () => [{ name: 'a', address: '127.0.0.1' }];
   let last: DiscoveryResult | undefined;
-  for await (const found of discover({ nodes, link: () => nodeWith(port), prober, signal, rounds: 1 }))
+  for await (const found of discover({ nodes, connection: () => nodeWith(port), prober, signal, rounds: 1 }))
     last = found;
   await prober.close();
   return last?.checks.get('importer');

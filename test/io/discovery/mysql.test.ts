@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
-import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { chooseFor } from '../../unit/discovery/choose-for.ts';
 import { shop } from '../../unit/discovery/shop.ts';
@@ -28,7 +28,7 @@ const choose = async (name: string) => {
   expect(others).toEqual([]);
   const nodes = shop();
   const found = { draft: draftOf(nodes), checks: new Map([['etcd', all]]), nodes, silent: [] };
-  const described = describe(found).topology.services.find((service) => service.name === 'etcd');
+  const described = toDiscoveredTopology(found).topology.services.find((service) => service.name === 'etcd');
   expect(described?.checks).toHaveLength(chosen?.isOff ? 0 : 1);
   const { check, source, ...rest } = chosen ?? {};
   const fields = check !== undefined && 'fields' in check ? check.fields?.map((field) => field.name) : [];

@@ -1,10 +1,10 @@
 /** What one node answers to the search for services costs nothing but that node. */
 import { expect, it } from 'vitest';
-import { describe } from '../../../src/discovery/describe.ts';
 import { discover } from '../../../src/discovery/discover.ts';
-import { type DiscoveryResult, modelNode } from '../../../src/discovery/discovery-result.ts';
+import { type DiscoveryResult, referenceNode } from '../../../src/discovery/discovery-result.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import type { Prober } from '../../../src/observe/checks/prober.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 
 type Host = {
   readonly units?: readonly string[];
@@ -36,7 +36,7 @@ const prober: Prober = {
     ok: true,
     atMs: 0,
     phases: { totalMs: 1 },
-    answer: spec.id === 'members' ? { kind: 'http', status: 200, body: MEMBERS } : { kind: 'tcp' },
+    response: spec.id === 'members' ? { kind: 'http', status: 200, body: MEMBERS } : { kind: 'tcp' },
   }),
   close: async () => {},
 };
@@ -44,19 +44,19 @@ const prober: Prober = {
 /** Node a is the odd one. */
 const search = async (odd: Host) => {
   const questions: string[] = [];
-  const link = (node: string): Link =>
+  const connection = (node: string): SshConnection =>
     ({
       runLine: async (question: string) => {
         questions.push(question);
         return { ok: true, truncated: false, stdout: answer(node === 'a' ? odd : {}, question) };
       },
-    }) as unknown as Link;
+    }) as unknown as SshConnection;
   const nodes = () => ['a', 'b', 'c'].map((name) => ({ name, address: name }));
   const { signal } = new AbortController();
   const all: DiscoveryResult[] = [];
-  for await (const one of discover({ nodes, link, prober, signal, rounds: 2 })) all.push(one);
+  for await (const one of discover({ nodes, connection, prober, signal, rounds: 2 })) all.push(one);
   const found = all.at(-1) as DiscoveryResult;
-  const { topology, nodes: entries } = describe(found);
+  const { topology, nodes: entries } = toDiscoveredTopology(found);
   const placed = entries.filter(({ services }) => services?.includes('etcd')).map(({ name }) => name);
   const ports = topology.services.flatMap(({ checks }) => checks.map(({ port }) => port));
   return { found, questions, placed, ports: [...new Set(ports)], missing: topology.missing };
@@ -70,7 +70,7 @@ it.each([99_999, 0])('passes over the port %i', async (port) => {
 
 it('takes the ports from the nodes that agree, and keeps a member that answers there', async () => {
   const { found, ports, placed } = await search({ ports: [3379, 3380, 3479] });
-  expect(found.draft.services.map(modelNode)).toEqual(['b']);
+  expect(found.draft.services.map(referenceNode)).toEqual(['b']);
   expect({ ports, placed }).toEqual({ ports: [2379], placed: ['a', 'b', 'c'] });
 });
 

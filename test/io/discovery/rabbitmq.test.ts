@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { expect, it } from 'vitest';
-import { knownSoftware } from '../../../src/config/topology/known.ts';
+import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
 import { shop } from '../../unit/discovery/shop.ts';
 
-const quorumWith = async (recorded: string, isApart = false) => {
+const quorumWith = async (recorded: string, hasUnconnectedMembers = false) => {
   const file = new URL(`../../fixtures/known/${recorded}.json`, import.meta.url);
   const { status, body } = JSON.parse(readFileSync(file, 'utf8'));
   const server = createServer(({ url }, reply) => {
@@ -26,7 +26,15 @@ const quorumWith = async (recorded: string, isApart = false) => {
   const known = knownSoftware('rabbitmq-server.service');
   if (etcd === undefined || known === undefined) throw new Error('etcd or RabbitMQ is not known');
   const ports = new Map([...etcd.ports.keys()].map((node) => [node, [port]]));
-  const service = { ...etcd, name: 'rabbitmq', known, ports, localPorts: [], peerPorts: [25672], isApart };
+  const service = {
+    ...etcd,
+    name: 'rabbitmq',
+    software: known,
+    ports,
+    localPorts: [],
+    peerPorts: [25672],
+    hasUnconnectedMembers,
+  };
 
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },

@@ -11,8 +11,8 @@ const nginx = known('nginx');
 
 const portsAsked = async (ports: readonly number[]): Promise<readonly number[]> => {
   const service: DraftService = {
-    ...{ id: 'nginx.service', name: 'nginx', known: nginx, ports: new Map([['a', ports]]) },
-    ...{ localPorts: [], needs: new Map(), peerPorts: [], isApart: false },
+    ...{ id: 'nginx.service', name: 'nginx', software: nginx, ports: new Map([['a', ports]]) },
+    ...{ localPorts: [], needs: new Map(), peerPorts: [], hasUnconnectedMembers: false },
     unit: { unit: 'nginx.service' } as DraftService['unit'],
   };
   const prober = createProber({
@@ -25,7 +25,8 @@ const portsAsked = async (ports: readonly number[]): Promise<readonly number[]> 
 };
 
 it('asks the site behind a redirect, also while it fails', async () => {
-  const [redirect, site] = [await serve(() => 301), await serve(() => 502)];
+  const redirect = await serve(() => 301);
+  const site = await serve(() => 502);
   expect(await portsAsked([redirect, site])).toEqual([site]);
 });
 

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
-import { knownSoftware } from '../../../src/config/topology/known.ts';
+import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { skipRejected } from '../../../src/discovery/rejections.ts';
@@ -47,7 +47,13 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
       contacted.add(target.port);
       return remembering(target, stop, unit);
     };
-    const service = { ...some, known, ports: new Map([['a', ports]]), localPorts: [], peerPorts: [] };
+    const service = {
+      ...some,
+      software: known,
+      ports: new Map([['a', ports]]),
+      localPorts: [],
+      peerPorts: [],
+    };
     const chosen = await chooseChecks(
       service,
       { node: 'a', host: '127.0.0.1' },
@@ -227,7 +233,8 @@ it('does not remember a web server whose pages all hang', async () => {
 });
 
 it('does not connect to the control port of a program that listens on its usual port', async () => {
-  const [clients, control] = [await recording(() => {}), await recording(() => {})];
+  const clients = await recording(() => {});
+  const control = await recording(() => {});
   const known = { units: ['store'], checks: [{ id: 'clients', kind: 'tcp', port: clients.port }] } as const;
   const { start, contacted } = watching('store.service', [control.port, clients.port], {
     ...known,

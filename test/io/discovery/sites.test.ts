@@ -5,11 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import { chooseSites } from '../../../src/discovery/choose-sites.ts';
-import { targetOf } from '../../../src/discovery/chosen-check.ts';
-import { describe } from '../../../src/discovery/describe.ts';
+import { probeTargetOf } from '../../../src/discovery/chosen-check.ts';
 import { type DraftService, draftOf } from '../../../src/discovery/draft.ts';
 import { withMemory } from '../../../src/discovery/memory.ts';
 import { skipRejected } from '../../../src/discovery/rejections.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { checksOn } from '../../../src/model/topology/graph.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
@@ -60,12 +60,13 @@ const chooseFor = async (certificate: Issued, status = 200, configured = names) 
   const nodes = shop().map((one) =>
     one.node === 'node01' ? { ...one, units: one.units.map((unit) => ({ ...unit, configuration })) } : one,
   );
-  const [service, prober] = [nginxOn(port), proberWith()];
+  const service = nginxOn(port);
+  const prober = proberWith();
   const chosen = await chooseSites(service, [at, { ...at, node: 'node02' }], nodes, (member, check) =>
-    prober.probe(targetOf('nginx', member, check), signal),
+    prober.probe(probeTargetOf('nginx', member, check), signal),
   );
   const check = chosen[0]?.check;
-  const result = check && (await prober.probe(targetOf('nginx', at, check), signal));
+  const result = check && (await prober.probe(probeTargetOf('nginx', at, check), signal));
   const found = {
     draft: { services: [service], gaps: [] },
     checks: new Map([['nginx', chosen]]),
@@ -110,7 +111,7 @@ it('finishes the handshake although it refuses the certificate, so that the serv
   const { port } = await servers.tls(await unknown.issue({ names }), (socket) => {
     socket.resume().on('end', () => finished.resolve(true));
   });
-  const target = targetOf('nginx', at, { id: 'web', kind: 'https', port, site: SITE });
+  const target = probeTargetOf('nginx', at, { id: 'web', kind: 'https', port, site: SITE });
   expect(await proberWith().probe(target, signal)).toMatchObject({ failure: { kind: 'tls-untrusted' } });
   expect(await finished.promise).toBe(true);
 });
@@ -119,7 +120,7 @@ it('sends no plain HTTP to a port that the configuration uses for TLS', async ()
   const { port, accepted } = await servers.tcp((socket) => socket.destroy());
   const probe = skipRejected(proberWith().probe, '/dev/null/rejected', Date.now, () => undefined);
   const configuration = { sites: [{ names, port, isTls: true }], upstreams: [], problems: [] };
-  await probe(targetOf('nginx', at, { id: 'web', kind: 'http', port }), signal, {
+  await probe(probeTargetOf('nginx', at, { id: 'web', kind: 'http', port }), signal, {
     ...nginxOn().unit,
     configuration,
   });
@@ -133,7 +134,7 @@ it('watches only the certificate of a site whose front page is forbidden', async
 });
 
 it('checks a site only on the nodes that serve it, and says that its authority is unknown', async () => {
-  const { topology } = describe((await chooseFor(await unknown.issue({ names }))).found);
+  const { topology } = toDiscoveredTopology((await chooseFor(await unknown.issue({ names }))).found);
   const counts = topology.services.flatMap((one) =>
     ['node01', 'node02'].map((node) => checksOn(one, node).length),
   );
@@ -164,21 +165,24 @@ const hangingServer = async (hangs: (path: string) => boolean): Promise<number> 
 
 /** Only the requests that are never answered get a short time limit. */
 const chooseDuringHang = (service: DraftService, hangs: (port: number, id: string) => boolean) => {
-  const [patient, hasty] = [proberWith(), proberWith(300)];
+  const patient = proberWith();
+  const hasty = proberWith(300);
   const probe: Prober['probe'] = (target, stopped) =>
     (hangs(target.port, target.id) ? hasty : patient).probe(target, stopped);
   return chooseChecks(service, at, { ...patient, probe }, signal);
 };
 
 it('keeps the check on the port whose pages hang, although another port answers', async () => {
-  const [pages, statistics] = [await hangingServer(() => true), await serve(() => 503)];
-  const service = { ...nginxOn(pages, statistics), known: known('haproxy') };
+  const pages = await hangingServer(() => true);
+  const statistics = await serve(() => 503);
+  const service = { ...nginxOn(pages, statistics), software: known('haproxy') };
   const [web] = await chooseDuringHang(service, (port, id) => port === pages && id.includes('#http'));
   expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: pages }, isProvisional: true });
 });
 
 it('does not take a port that ignores HTTP for a site that hangs', async () => {
-  const [{ port: silent }, pages] = [await servers.tcp((socket) => socket.resume()), await serve(() => 502)];
+  const { port: silent } = await servers.tcp((socket) => socket.resume());
+  const pages = await serve(() => 502);
   const chosen = await chooseDuringHang(
     nginxOn(silent, pages),
     (port, id) => port === silent && !id.endsWith('#tcp'),
@@ -187,7 +191,7 @@ it('does not take a port that ignores HTTP for a site that hangs', async () => {
 });
 
 it('keeps the health page of an unknown program while it hangs', async () => {
-  const service = { ...nginxOn(await hangingServer((path) => path === '/health')), known: undefined };
+  const service = { ...nginxOn(await hangingServer((path) => path === '/health')), software: undefined };
   const chosen = await chooseDuringHang(service, (_, id) => id.endsWith('/health'));
   expect(chosen).toMatchObject([{ check: { path: '/health' }, isProvisional: true }]);
 });

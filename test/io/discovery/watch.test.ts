@@ -6,7 +6,7 @@ import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 import { chooseFor } from '../../unit/discovery/choose-for.ts';
@@ -24,7 +24,7 @@ type Unit = {
 const serveHealth = (): Promise<number> => serve((path) => (path === '/health' ? 200 : 404));
 
 /** A node whose units are those of `units()` at the time of each question. */
-const nodeWith = (units: (question: string) => readonly Unit[]): Link => {
+const nodeWith = (units: (question: string) => readonly Unit[]): SshConnection => {
   const answer = (question: string): string => {
     if (question.includes('--user')) return '';
     const now = units(question);
@@ -56,15 +56,17 @@ const nodeWith = (units: (question: string) => readonly Unit[]): Link => {
   };
   return {
     runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
-  } as unknown as Link;
+  } as unknown as SshConnection;
 };
 
 it('finds what starts, appears or moves later, and removes nothing that is down', async () => {
-  const [first, second, other] = [await serveHealth(), await serveHealth(), await serveHealth()];
+  const first = await serveHealth();
+  const second = await serveHealth();
+  const other = await serveHealth();
   const web: Unit = { name: 'web', active: 'active', port: other };
   let units: readonly Unit[] = [web, { name: 'shop', active: 'inactive' }];
   let samples = 0;
-  const link = nodeWith((question) => {
+  const connection = nodeWith((question) => {
     samples += question.includes('list-units') ? 1 : 0;
     // After the first search, a job runs at each question, but never the same one at two.
     return samples === 0 ? units : [...units, { name: `job${samples}`, active: 'active' }];
@@ -72,7 +74,7 @@ it('finds what starts, appears or moves later, and removes nothing that is down'
   const end = new AbortController();
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 1000, clock: systemClock, random: Math.random },
-    link: () => link,
+    connection: () => connection,
   });
   onTestFinished(async () => {
     end.abort();
@@ -80,7 +82,7 @@ it('finds what starts, appears or moves later, and removes nothing that is down'
   });
   const search = discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ link: () => link, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ connection: () => connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
   });
   /** The checked ports of each service, once they are these. */
   const until = async (wanted: Readonly<Record<string, readonly number[]>>): Promise<void> => {
@@ -115,7 +117,7 @@ it('asks for the health again with other TLS settings, and shows what it had unt
     response.statusCode = request.url === '/health' ? 200 : 404;
     response.end();
   });
-  const link = nodeWith(() => [{ name: 'web', active: 'active', port }]);
+  const connection = nodeWith(() => [{ name: 'web', active: 'active', port }]);
   const common = { timeoutMs: 5000, clock: systemClock, random: Math.random };
   const stranger = createProber({ ...common, tls: { insecure: false } });
   const friend = createProber({ ...common, tls: { insecure: false, ca: ca.cert } });
@@ -130,7 +132,7 @@ it('asks for the health again with other TLS settings, and shows what it had unt
   const kinds: (readonly string[])[] = [];
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ link: () => link, prober: { probe, close: async () => {} }, settings: () => settings },
+    ...{ connection: () => connection, prober: { probe, close: async () => {} }, settings: () => settings },
     ...{ signal: end.signal, rounds: 1, watchMs: 5 },
   })) {
     const now = (checks.get('web') ?? []).map(({ check }) => check.kind);
@@ -149,7 +151,7 @@ it('asks a MariaDB again that did not let it log in', async () => {
     const { base64 } = JSON.parse(readFileSync(file, 'utf8'));
     socket.once('data', () => socket.end(Buffer.from(base64, 'base64')));
   });
-  const link = nodeWith(() => [{ name: 'mariadb', active: 'active', port }]);
+  const connection = nodeWith(() => [{ name: 'mariadb', active: 'active', port }]);
   const common = { timeoutMs: 1000, clock: systemClock, random: Math.random };
   const prober = createProber({ ...common, tls: { insecure: false } });
   const end = new AbortController();
@@ -161,7 +163,7 @@ it('asks a MariaDB again that did not let it log in', async () => {
   const isOff: unknown[] = [];
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ link: () => link, prober, signal, rounds: 1, watchMs: 5 },
+    ...{ connection: () => connection, prober, signal, rounds: 1, watchMs: 5 },
   })) {
     const [check] = checks.get('mariadb') ?? [];
     if (check === undefined) continue;
@@ -174,7 +176,7 @@ it('asks a MariaDB again that did not let it log in', async () => {
 
 it('asks a node that comes back at another address there', async () => {
   const units: Unit[] = [{ name: 'web', active: 'active', port: await serveHealth() }];
-  const link = nodeWith(() => units);
+  const connection = nodeWith(() => units);
   const common = { timeoutMs: 1000, clock: systemClock, random: Math.random };
   const prober = createProber({ ...common, tls: { insecure: false } });
   const end = new AbortController();
@@ -190,7 +192,7 @@ it('asks a node that comes back at another address there', async () => {
   };
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address }],
-    ...{ link: () => link, prober: { probe, close: async () => {} } },
+    ...{ connection: () => connection, prober: { probe, close: async () => {} } },
     ...{ signal: end.signal, rounds: 1, watchMs: 5 },
   })) {
     if (checks.has('shop')) end.abort();
@@ -212,7 +214,9 @@ it('asks a node that does not answer once at a time', async () => {
     if (looks === 10) end.abort();
     return [{ name: 'web', active: 'active' }];
   });
-  let [asked, now, most] = [0, 0, 0];
+  let asked = 0;
+  let now = 0;
+  let most = 0;
   const dead = {
     runLine: async (question: string) => {
       if (!question.includes('plasmatop:owners')) return { ok: false };
@@ -223,15 +227,15 @@ it('asks a node that does not answer once at a time', async () => {
       now -= 1;
       return { ok: false };
     },
-  } as unknown as Link;
-  const link = (node: string): Link => (node === 'a' ? good : dead);
+  } as unknown as SshConnection;
+  const connection = (node: string): SshConnection => (node === 'a' ? good : dead);
   const prober = createProber({
-    ...{ tls: { insecure: false }, timeoutMs: 1000, clock: systemClock, random: Math.random, link },
+    ...{ tls: { insecure: false }, timeoutMs: 1000, clock: systemClock, random: Math.random, connection },
   });
   onTestFinished(() => prober.close());
   const nodes = ['a', 'b'].map((name) => ({ name, address: '127.0.0.1' }));
   const search = discover({
-    ...{ nodes: () => nodes, link, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ nodes: () => nodes, connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
   });
   for await (const { silent } of search) expect(silent).toHaveLength(1);
   expect(asked).toBeGreaterThan(2);
@@ -240,7 +244,7 @@ it('asks a node that does not answer once at a time', async () => {
 
 /** Watches a node until the test ends. The returned function resolves with the first result that `isWanted` accepts. */
 const watch = (units: () => readonly Unit[]) => {
-  const link = nodeWith(units);
+  const connection = nodeWith(units);
   const prober = createProber({
     tls: { insecure: false },
     timeoutMs: 5000,
@@ -254,7 +258,7 @@ const watch = (units: () => readonly Unit[]) => {
   });
   const search = discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ link: () => link, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ connection: () => connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
   });
   return async (isWanted: (found: DiscoveryResult) => unknown): Promise<DiscoveryResult> => {
     for (;;) {

@@ -14,45 +14,45 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { NodeUnits } from '../../../src/model/observation.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
+import { partsLine } from '../../../src/observe/collect/parts.ts';
+import { catCommand, statusCommand } from '../../../src/observe/collect/read-file.ts';
+import { shellOn } from '../../../src/observe/collect/shell.ts';
 import { hintCommands } from '../../../src/observe/files/finder.ts';
 import { ANY_DAYS, listCommand } from '../../../src/observe/files/listing.ts';
 import { readCommand } from '../../../src/observe/files/read-ranges.ts';
-import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
+import { LIST_PROCESSES, readActivity } from '../../../src/observe/host/activity.ts';
+import { planDisks } from '../../../src/observe/host/disk-commands.ts';
+import { HANG_SURVEY_PARTS } from '../../../src/observe/host/host-collector.ts';
+import { hostCommand } from '../../../src/observe/host/host-command.ts';
+import { SHUTDOWN_PARTS } from '../../../src/observe/host/shutdown.ts';
+import { backendsCommand } from '../../../src/observe/journal/balancer-backends.ts';
+import { queryCommand } from '../../../src/observe/journal/journal-query.ts';
+import { literalPattern, searchCommand } from '../../../src/observe/journal/journal-search.ts';
+import { journalctl } from '../../../src/observe/journal/journalctl.ts';
+import { LISTENERS_PARTS } from '../../../src/observe/poll/passive-port-checks.ts';
+import { diagnosticsParts } from '../../../src/observe/processes/diagnostics.ts';
+import { cgroupCommand, LIMIT_PARTS } from '../../../src/observe/processes/limits.ts';
+import { pm2LogParts } from '../../../src/observe/processes/managed-programs.ts';
+import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/processes/process-stats.ts';
+import { titlesCommand } from '../../../src/observe/processes/titles.ts';
+import { CONTENTS_PARTS } from '../../../src/observe/processes/unit-contents.ts';
 import { configurationCommand } from '../../../src/observe/servers/read-configuration.ts';
 import { readServers } from '../../../src/observe/servers/read-servers.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
-import { unitLinksCommand } from '../../../src/observe/systemd/activations.ts';
-import { LIST_PROCESSES, readActivity } from '../../../src/observe/systemd/activity.ts';
-import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
-import { backendsCommand } from '../../../src/observe/systemd/backends.ts';
-import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
-import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
-import { planDisks } from '../../../src/observe/systemd/disk-commands.ts';
-import { hostCommand } from '../../../src/observe/systemd/host.ts';
-import { journalctl } from '../../../src/observe/systemd/journal.ts';
-import { queryCommand } from '../../../src/observe/systemd/journal-query.ts';
-import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
-import { cgroupCommand, LIMIT_PARTS } from '../../../src/observe/systemd/limits.ts';
-import { readManifest } from '../../../src/observe/systemd/manifest.ts';
-import { partsLine } from '../../../src/observe/systemd/parts.ts';
-import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/systemd/process-stats.ts';
-import { pm2LogParts } from '../../../src/observe/systemd/programs.ts';
+import { QUEUES_COMMAND } from '../../../src/observe/sockets/accept-queues.ts';
+import { ABANDONED_COMMAND } from '../../../src/observe/sockets/unused-ports.ts';
+import { WAIT_PARTS } from '../../../src/observe/sockets/waits.ts';
+import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/software/changes.ts';
+import { readManifest } from '../../../src/observe/software/manifest.ts';
+import { unitLinksCommand } from '../../../src/observe/software/nixos-activations.ts';
+import { readVersions } from '../../../src/observe/software/versions.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
+import { accountsCommand } from '../../../src/observe/sudo/sudo-log.ts';
 import { showCommand } from '../../../src/observe/systemd/properties.ts';
-import { QUEUES_COMMAND } from '../../../src/observe/systemd/queues.ts';
-import { catCommand, statusCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCollector } from '../../../src/observe/systemd/relations.ts';
-import { shellOn } from '../../../src/observe/systemd/shell.ts';
-import { SHUTDOWN_PARTS } from '../../../src/observe/systemd/shutdown.ts';
-import { accountsCommand } from '../../../src/observe/systemd/sudo-log.ts';
-import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
-import { titlesCommand } from '../../../src/observe/systemd/titles.ts';
-import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
-import { CONTENTS_PARTS } from '../../../src/observe/systemd/unit-contents.ts';
+import { snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
+import { changesQuery } from '../../../src/observe/systemd/unit-history.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
-import { ABANDONED_COMMAND } from '../../../src/observe/systemd/unused-ports.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
-import { readVersions } from '../../../src/observe/systemd/versions.ts';
-import { WAIT_PARTS } from '../../../src/observe/systemd/waits.ts';
 import { collectorOn } from '../../helpers/collector.ts';
 import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
 
@@ -60,7 +60,7 @@ const filter = fileURLToPath(new URL('../../../share/plasmatop-read-only', impor
 const units = builtinTopology().services.map(({ unit }) => unit);
 
 const disks = (folders: readonly string[], isBusybox = false, processes: readonly string[] = []) =>
-  planDisks({ mounts: ['/'], folders, isBusybox, processes, hanging: new Map(), nowMs: 0 }).ask;
+  planDisks({ mounts: ['/'], folders, isBusybox, processes, hanging: new Map(), nowMs: 0 }).toRun;
 
 const singly = (isBusybox: boolean) =>
   disks(
@@ -157,7 +157,7 @@ describe('the forced command', () => {
       /% \/[\s\S]*\d,\/var\/lib/,
     ],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],
-    ['what hangs', partsLine(LOOK_PARTS), /plasmatop:mounts\n\d+ /],
+    ['what hangs', partsLine(HANG_SURVEY_PARTS), /plasmatop:mounts\n\d+ /],
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
@@ -232,7 +232,9 @@ describe('the forced command', () => {
       const stdout = isListing ? execFileSync('ps', LIST_PROCESSES.slice(1), { encoding: 'utf8' }) : said;
       return { ok: true, exitCode: code, stdout, stderr: '' };
     };
-    const shell = shellOn({ run: (words: string[]) => runLine(remoteCommand(words)) } as unknown as Link);
+    const shell = shellOn({
+      run: (words: string[]) => runLine(remoteCommand(words)),
+    } as unknown as SshConnection);
     const own = { pid: process.pid, command: expect.stringContaining('vitest') };
     const result = await readActivity(shell, undefined);
     expect(result).toMatchObject({
@@ -255,7 +257,7 @@ describe('the forced command', () => {
         const stdout = said.replace(/^ran systemctl.*\n/mu, shown);
         return { ok: true, exitCode: code, stdout, stderr: errors ?? '', truncated: false, durationMs: 0 };
       },
-    } as unknown as Link;
+    } as unknown as SshConnection;
     const [script, gone] =
       (await readManifest(shellOn(link), ['a.service', 'b.service'], systemClock))?.units ?? [];
     const hash = expect.stringMatching(/^[\da-f]{16}$/u);
@@ -289,7 +291,10 @@ describe('the forced command', () => {
         stderr: errors,
       };
     };
-    const link = { runLine, run: (words: string[]) => runLine(remoteCommand(words)) } as unknown as Link;
+    const link = {
+      runLine,
+      run: (words: string[]) => runLine(remoteCommand(words)),
+    } as unknown as SshConnection;
     const snapshot = { bootId: 'b1', units: [{ unit: 'a.service' }] } as unknown as NodeUnits;
     const versions = await readVersions(shellOn(link), snapshot, systemClock);
     expect(refused).toEqual([]);

@@ -11,8 +11,8 @@ const redAt = ({ cluster }: Moment): readonly string[] => [
   ...[...cluster.services.values()].flatMap(({ name, verdict }) =>
     verdict === 'down' ? `${name} is down` : [],
   ),
-  ...[...cluster.instances.values()].flatMap(({ id, verdict, word }) =>
-    verdict === 'down' ? `${id} is down: ${word}` : [],
+  ...[...cluster.instances.values()].flatMap(({ id, verdict, label }) =>
+    verdict === 'down' ? `${id} is down: ${label}` : [],
   ),
 ];
 

@@ -54,7 +54,7 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
         topology: {
           ...topology,
           services: topology?.services.map(withAllNeeds),
-          doors: sortedByText(topology?.doors ?? []),
+          entryPoints: sortedByText(topology?.entryPoints ?? []),
         },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
         saved: saved.map(({ services, ports = [] }) => ({

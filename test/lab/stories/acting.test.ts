@@ -114,7 +114,7 @@ describe('an action', () => {
   it('asks for the password of sudo, and uses it', { tags: 'gate' }, async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     await sh(NODE, `echo ops:hunter2 | chpasswd; sed -i s/NOPASSWD:// ${sudoers}`);
-    const at = desk({ sudoAsks: true });
+    const at = desk({ sudoNeedsPassword: true });
     const session = await at.openHealthy();
     await selectInstance(session, 'fiberlb', NODE);
     await confirm(session, 'r', restartTitle('fiberlb', NODE));

@@ -41,7 +41,7 @@ describe('a host', () => {
     expect(status.nodes).toContainEqual(
       expect.objectContaining({
         name: 'node03',
-        link: expect.objectContaining({ failure: expect.objectContaining({ kind: 'refused' }) }),
+        connection: expect.objectContaining({ failure: expect.objectContaining({ kind: 'refused' }) }),
       }),
     );
     await session.press('2', 'j', 'j');

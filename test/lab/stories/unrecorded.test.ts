@@ -15,7 +15,8 @@ describe('a console that comes late', () => {
     await lab('kill', 'node02', 'fiberlb');
     await expect.poll(() => shown('node02', 'fiberlb', 'NRestarts')).toBe('1');
     await allActiveOn('node02');
-    const [failedMs, startedMs] = [await loggedMs('Main process exited'), await loggedMs('Started ')];
+    const failedMs = await loggedMs('Main process exited');
+    const startedMs = await loggedMs('Started ');
     const openedMs = Date.now();
     const session = await desk().openHealthy();
     await session.press('4');

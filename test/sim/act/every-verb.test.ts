@@ -92,7 +92,7 @@ it('sends its own systemctl command when there is no fault, and writes two audit
 it('is refused where sudo does not allow it, or by sudo itself when the rights were not checked', async () => {
   const cluster = simulate({ scenario: 'no-sudo' });
   // About some verbs, sudo is not asked in advance.
-  for (const [verb] of ALL.filter(([one]) => !verbs[one].isUnasked)) {
+  for (const [verb] of ALL.filter(([one]) => !verbs[one].skipsRightsCheck)) {
     const { exitCode, stdout } = await act(cluster, verb, verb === 'bring-up' ? 'node02' : 'fiberlb@node02');
     expect(stdout).toContain(`no permission for \`sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `);
     expect(exitCode).toBe(2);

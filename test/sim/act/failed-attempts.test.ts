@@ -25,11 +25,11 @@ const breakUnit = async ({ world, clock }: Simulation, unit = UNIT): Promise<voi
   await clock.advance(120_000);
 };
 
-type Step = { readonly words: string; readonly why: string; readonly command?: string };
+type Step = { readonly message: string; readonly why: string; readonly command?: string };
 const stepsIn = async ({ run }: Simulation): Promise<readonly Step[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 const wordsIn = async (simulation: Simulation): Promise<string> =>
-  (await stepsIn(simulation)).map(({ words }) => words).join('\n');
+  (await stepsIn(simulation)).map(({ message }) => message).join('\n');
 
 const afterFailedRestart = async () => {
   const simulation = simulate();
@@ -48,7 +48,7 @@ it('does not mention a failure that no operator has caused', async () => {
 it('names the failure and its error in status, without a command', async () => {
   const steps = await stepsIn(await afterFailedRestart());
   expect(steps).toMatchObject([
-    { words: expect.stringMatching(FAILED), why: expect.stringContaining('the secret is wrong') },
+    { message: expect.stringMatching(FAILED), why: expect.stringContaining('the secret is wrong') },
   ]);
   expect(steps[0]?.command).toBeUndefined();
 });
@@ -80,7 +80,7 @@ it('treats a boot step as failed only after an operator has rerun it', async () 
   await simulation.run('restart', 'flaredb-cluster-join@node02', '--yes');
   await simulation.clock.advance(60_000);
   const [first] = await stepsIn(simulation);
-  expect(first?.words).toBe(`${rerun} failed 1 min ago; correct this first`);
+  expect(first?.message).toBe(`${rerun} failed 1 min ago; correct this first`);
 });
 
 it('sees a correction of the configuration while the console is open', async () => {

@@ -1,6 +1,6 @@
 /** Tests actions that lose their connection, and those that meet the action of another operator. */
 import { describe, expect, it } from 'vitest';
-import { LEASE_MS } from '../../../src/act/run/lease.ts';
+import { LEASE_MS } from '../../../src/act/run/lease-notes.ts';
 import { pattern, READY_FOR_YES, RECOVERED_IN } from '../../helpers/screen-text.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
 import { changing, plain, sayYes, selectOnNode02 } from './helpers.ts';
@@ -31,7 +31,7 @@ describe.each([
     expect(await acting.ended()).toMatchObject({ exitCode: 0 });
     expect(audit()).toMatchObject([
       { verb },
-      { outcome: 'succeeded', words: expect.stringMatching(afterCut) },
+      { outcome: 'succeeded', message: expect.stringMatching(afterCut) },
     ]);
     expect(audit()[1]).not.toHaveProperty('exitCode');
   });

@@ -86,7 +86,7 @@ it('asks again before each step of a rollout', async () => {
   };
   await screen.press('ctrl-y');
   await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
-  expect(audit().at(-1)).toMatchObject({ outcome: 'stopped', words: expect.stringContaining('quorum') });
+  expect(audit().at(-1)).toMatchObject({ outcome: 'stopped', message: expect.stringContaining('quorum') });
   expect(restarts(opened)).toHaveLength(1);
 });
 

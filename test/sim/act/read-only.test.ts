@@ -115,13 +115,16 @@ const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
   ) {
     // No key opens a dialog in read-only mode. It is opened here directly, to test the policy behind the keys, too.
     const plan = { ...app.plan({ verb, target: TARGETS[verb] }), refusals: [] };
-    const { typed = 'x', ...untyped } = plan;
-    store.dispatch({ kind: 'planned', plan: scope === 'confirm-typed' ? { ...untyped, typed } : untyped });
+    const { confirmationText = 'x', ...untyped } = plan;
+    store.dispatch({
+      kind: 'planned',
+      plan: scope === 'confirm-typed' ? { ...untyped, confirmationText } : untyped,
+    });
     if (scope === 'confirm-reason') return;
     store.dispatch({ kind: 'text', text: 'trial' });
     store.dispatch({ kind: 'command', command: 'give-reason' });
     if (scope === 'confirm-changed')
-      store.dispatch({ kind: 'replanned', of: untyped, plan: { ...untyped, typed } });
+      store.dispatch({ kind: 'replanned', of: untyped, plan: { ...untyped, confirmationText } });
     return;
   }
   store.dispatch({ kind: 'command', command: 'move-first' });
@@ -169,8 +172,9 @@ const pressAll = async (
     const rows = (binding.risk && chord !== undefined) || scope.startsWith('confirm') ? ROWS : 1;
     for (let row = 0; row < rows; row += 1) {
       // An action asks its node several things before it sends anything.
-      const isAsking = (): boolean => app.runner?.running().some(({ phase }) => phase === 'audit') === true;
-      if (isAsking()) await clock.until(() => expect(isAsking()).toBe(false));
+      const isProbingPorts = (): boolean =>
+        app.runner?.running().some(({ phase }) => phase === 'audit') === true;
+      if (isProbingPorts()) await clock.until(() => expect(isProbingPorts()).toBe(false));
       // The page of an action needs one, and a refusal is reported asynchronously.
       if (scope === 'action') await clock.advance(1);
       if (isEnough()) return reached;
@@ -179,7 +183,7 @@ const pressAll = async (
       if (chord === undefined) choose(store, binding.title);
       else press(store, [chord]);
       const { dialog } = store.getState().ui;
-      const typed = dialog && planOf(dialog)?.typed;
+      const typed = dialog && planOf(dialog)?.confirmationText;
       if (typed !== undefined) for (const letter of typed) press(store, [letter]);
       store.dispatch({ kind: 'quiet' });
       // Also send the command directly, as if the keys had let it through.
@@ -203,7 +207,7 @@ describe('every key', () => {
     // The runner received an action of every verb, and refused it.
     const actions = actionsOf(app.store.getState().rollouts);
     expect(new Set(actions.map(({ plan }) => plan.verb))).toEqual(new Set(VERBS));
-    expect(new Set(actions.map(({ outcome, words }) => `${outcome}: ${words}`))).toEqual(
+    expect(new Set(actions.map(({ outcome, message }) => `${outcome}: ${message}`))).toEqual(
       new Set(['refused: read-only: nothing is changed from this console']),
     );
   });

@@ -1,6 +1,6 @@
 /** Scenes of the first-boot view of a simulated cluster. */
 
-import { factsIn } from '../../../src/act/outcome/unit-status.ts';
+import { readableUnitIn } from '../../../src/act/outcome/unit-status.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
@@ -55,13 +55,13 @@ const failed = (step = 'flaredb-cluster-join'): AppStore => {
     nowMs,
     observations: [
       ...inventory.nodes.map(({ name }) => ({
-        kind: 'link' as const,
+        kind: 'connection' as const,
         node: name,
-        link: { state: 'up' as const, sinceMs: nowMs },
+        connection: { state: 'up' as const, sinceMs: nowMs },
       })),
       { kind: 'units', node: 'node03', snapshot: { ...snapshot, units } },
       ...(step === 'flaredb-cluster-join'
-        ? [refusedJoin(nowMs, factsIn(snapshot, 'flaredb-cluster-join.service')?.invocation)]
+        ? [refusedJoin(nowMs, readableUnitIn(snapshot, 'flaredb-cluster-join.service')?.invocation)]
         : []),
     ],
   });

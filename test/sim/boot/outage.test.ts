@@ -18,10 +18,14 @@ const NODES = ['node01', 'node02', 'node03'];
 const oneShot = (world: World): World => ({ ...world, options: { ...world.options, firstPollMs: 0 } });
 
 const withoutSsh = (kind: 'refused' | 'timeout', nodes: readonly string[]): World => {
-  const link = { state: 'failed', sinceMs: START, failure: { kind, detail: kind, remedy: '' } } as const;
+  const connection = {
+    state: 'failed',
+    sinceMs: START,
+    failure: { kind, detail: kind, remedy: '' },
+  } as const;
   return seen(
     worldOf(3),
-    nodes.map((node) => ({ kind: 'link', node, link })),
+    nodes.map((node) => ({ kind: 'connection', node, connection })),
   );
 };
 
@@ -71,7 +75,7 @@ describe('a quorum of which two members are dead from the start', () => {
     );
   const outcome = (world: World) => {
     const { instances, services } = judged(world);
-    return [instances.get('chainfire@node01')?.verdict, services.get('chainfire')?.quorum?.standing];
+    return [instances.get('chainfire@node01')?.verdict, services.get('chainfire')?.quorum?.status];
   };
   const STARTS = { active: 'activating', sub: 'start', inactiveExitMs: 999_000 } as const;
 

@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import type { ClusterNode } from '../../../src/model/inventory.ts';
-import type { LinkState, Observation, SshFailureKind } from '../../../src/model/observation.ts';
+import type { Observation, SshFailureKind, SshState } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
-import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
 import { probed, watchBoot } from '../../helpers/boot-cluster.ts';
 import { cases } from '../../helpers/cases.ts';
 import { failed, NOW_MS } from '../../helpers/sample-cluster.ts';
@@ -28,7 +28,7 @@ const STEP_MS = 250;
 /** The simulated time by which every node has reported, and the first services answer. */
 const UNTIL_MS = 16_000;
 
-const failedLink = (kind: SshFailureKind, sinceMs: number): LinkState => ({
+const failedLink = (kind: SshFailureKind, sinceMs: number): SshState => ({
   state: 'failed',
   sinceMs,
   failure: { kind, detail: kind, remedy: '' },
@@ -43,11 +43,15 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: Course, untilMs
   const isEarly = (): boolean => nowMs < NOW_MS + earlyMs;
 
   function* ssh(node: ClusterNode): Generator<Observation, never> {
-    const link = (state: LinkState): Observation => ({ kind: 'link', node: node.name, link: state });
+    const connection = (state: SshState): Observation => ({
+      kind: 'connection',
+      node: node.name,
+      connection: state,
+    });
     while (world.node(node.name)?.power !== 'up')
-      yield link(failedLink(isEarly() ? before : 'refused', nowMs));
-    for (const kind of logins) yield link(failedLink(kind, nowMs));
-    yield link({ state: 'up', sinceMs: nowMs });
+      yield connection(failedLink(isEarly() ? before : 'refused', nowMs));
+    for (const kind of logins) yield connection(failedLink(kind, nowMs));
+    yield connection({ state: 'up', sinceMs: nowMs });
     const units = watchedUnits(topology, node);
     for (;;) {
       const parsed = parseSnapshot(run(world, node.name, snapshotCommand(units)).out, units, nowMs);
@@ -71,9 +75,9 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: Course, untilMs
     kind: 'observed',
     nowMs,
     observations: inventory.nodes.map(({ name }) => ({
-      kind: 'link',
+      kind: 'connection',
       node: name,
-      link: { state: 'connecting', sinceMs: nowMs },
+      connection: { state: 'connecting', sinceMs: nowMs },
     })),
   });
   const states: Cluster[] = [];

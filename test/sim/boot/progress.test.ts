@@ -1,6 +1,6 @@
 /** Compares the boot progress, second by second, with the real end of a simulated first boot. */
 import { describe, expect, test } from 'vitest';
-import type { BootProgress } from '../../../src/diagnose/first-boot/model.ts';
+import type { BootProgress } from '../../../src/diagnose/first-boot/boot-types.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 
@@ -83,16 +83,20 @@ test('a failed join step holds its node back, and the boot has no estimated end'
   const last = moments.at(-1)?.progress;
   expect(last?.phase).not.toBe('ready');
   expect(last?.etaMs).toBeUndefined();
-  expect(last?.heldBy?.words).toMatch(
+  expect(last?.heldBy?.message).toMatch(
     /^flaredb-cluster-join on node03: exit 1, \d restarts, next try in \d s$/u,
   );
-  expect(last?.nodes.map((node) => node.at?.name)).toEqual([undefined, undefined, 'flaredb-cluster-join']);
+  expect(last?.nodes.map((node) => node.blockingEntry?.name)).toEqual([
+    undefined,
+    undefined,
+    'flaredb-cluster-join',
+  ]);
 });
 
 test('the boot of a cluster that has been up for days is past and complete on every node', () => {
   const boot = watchBoot({ scenario: 'steady' });
   boot.watch(1000);
   const progress = bootProgress(boot.store.getState().cluster);
-  expect(progress).toMatchObject({ phase: 'ready', past: true });
+  expect(progress).toMatchObject({ phase: 'ready', isLongPast: true });
   expect(progress.done).toBe(progress.total);
 });

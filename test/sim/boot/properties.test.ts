@@ -1,7 +1,7 @@
 /** Properties of the boot progress that hold for every boot and for random facts. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { BootProgress } from '../../../src/diagnose/first-boot/model.ts';
+import type { BootProgress } from '../../../src/diagnose/first-boot/boot-types.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';

@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { simulate } from '../harness/simulated.ts';
 
-const [NODE, STEP] = ['node03', 'flaredb-cluster-join.service'];
+const NODE = 'node03';
+const STEP = 'flaredb-cluster-join.service';
 const SMALL = { columns: 80, rows: 24 };
 
 /** A first boot in which each run of a step logs the output of a real program, and gives up after `afterMs`. */

@@ -7,7 +7,7 @@ import type { Sighting } from '../../../src/commands/wait/failure.ts';
 import type { WaitGoal } from '../../../src/commands/wait/goal.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
-import type { LinkState, SshFailureKind } from '../../../src/model/observation.ts';
+import type { SshFailureKind, SshState } from '../../../src/model/observation.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { deepTest } from '../../helpers/cases.ts';
 import {
@@ -66,22 +66,22 @@ describe('a missing item', () => {
           node: NODE3,
           name: 'flaredb',
           state: 'starting',
-          words: '0:07 of about 0:15',
+          message: '0:07 of about 0:15',
           isMet: false,
         },
         { name: 'ready', state: 'waiting' },
       ],
     });
     const holder = blockerOf(judged(world), ready(world), []);
-    expect(holder).toMatchObject({ node: NODE3, name: 'flaredb', words: 'starting 0:07 of about 0:15' });
+    expect(holder).toMatchObject({ node: NODE3, name: 'flaredb', message: 'starting 0:07 of about 0:15' });
   });
 
   test('is a whole node if ssh to it fails, whatever its last snapshot showed', () => {
     const lost = seen(wellWorld(), [
       {
-        kind: 'link',
+        kind: 'connection',
         node: NODE3,
-        link: {
+        connection: {
           state: 'failed',
           sinceMs: 0,
           failure: { kind: 'unreachable', detail: 'no route to host', remedy: '' },
@@ -114,9 +114,9 @@ describe('a missing item', () => {
         const isRival = target.service === 'chainfire' && target.node === NODE3;
         const { checks } = world.facts;
         const last = checks.get(target.id)?.lastOk;
-        if (!isRival || last?.answer?.kind !== 'http') return undefined;
-        const json = { ...last.answer.json, raft_role: 'leader', role: 'leader', raft: 'leader' };
-        return { ...last, atMs, ok: true, answer: { ...last.answer, json } };
+        if (!isRival || last?.response?.kind !== 'http') return undefined;
+        const json = { ...last.response.json, raft_role: 'leader', role: 'leader', raft: 'leader' };
+        return { ...last, atMs, ok: true, response: { ...last.response, json } };
       });
     const world = lookedAll(split(wellWorld()));
     expect(missingOf(world, ready(world))).toEqual(['quorum - chainfire down']);
@@ -176,13 +176,13 @@ const FINALS: readonly Final[] = [
     name: 'a step that failed',
     goal: ready,
     changes: { 'flaredb-cluster-join': { ...failed, restarts: 5 } },
-    failure: { node: NODE3, name: 'flaredb-cluster-join', kind: 'failed', words: 'exit 1, 5 restarts' },
+    failure: { node: NODE3, name: 'flaredb-cluster-join', kind: 'failed', message: 'exit 1, 5 restarts' },
   },
   {
     name: 'a start limit that was hit',
     goal: ready,
     changes: { iam: { ...failed, result: 'start-limit-hit' } },
-    failure: { name: 'iam', kind: 'failed', words: 'exit 1, start limit hit' },
+    failure: { name: 'iam', kind: 'failed', message: 'exit 1, start limit hit' },
   },
   {
     name: 'what a step needs, rather than the step',
@@ -195,7 +195,11 @@ const FINALS: readonly Final[] = [
     goal: ready,
     // The step ran once and was stopped later, so systemd does not report a failure.
     changes: { 'flaredb-cluster-join': { ...dead, type: 'oneshot', exitHow: 1, exitCode: 0 } },
-    failure: { name: 'flaredb-cluster-join', kind: 'left-behind', words: 'down, and nothing will start it' },
+    failure: {
+      name: 'flaredb-cluster-join',
+      kind: 'left-behind',
+      message: 'down, and nothing will start it',
+    },
   },
   {
     name: 'the failure before what it left behind',
@@ -207,13 +211,13 @@ const FINALS: readonly Final[] = [
     name: 'a service without a unit',
     goal: ready,
     changes: { k8shost: { ...dead, load: 'not-found' } },
-    failure: { name: 'k8shost', kind: 'not-found', words: 'no such unit' },
+    failure: { name: 'k8shost', kind: 'not-found', message: 'no such unit' },
   },
   {
     name: 'a service that systemd skips',
     goal: ready,
     changes: { k8shost: { ...dead, condition: false, conditionMs: 505_000 } },
-    failure: { kind: 'skipped', words: 'systemd skipped its start: a Condition of the unit was not met' },
+    failure: { kind: 'skipped', message: 'systemd skipped its start: a Condition of the unit was not met' },
   },
   {
     name: 'a masked unit',
@@ -345,16 +349,16 @@ describe('the first poll', () => {
     const all = lookedAll(rounds(worldOf(3), 1));
     const reported = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
       const failure = { kind, detail: 'no answer in 5 s', remedy: '' };
-      const link: LinkState =
+      const connection: SshState =
         state === 'failed' ? { state, sinceMs: 1, failure } : { state, sinceMs: 1, after: failure };
       const nodes = ['node01', 'node03'].map((node) => ({
         node,
-        link: { state: 'up', sinceMs: 1 } as const,
+        connection: { state: 'up', sinceMs: 1 } as const,
       }));
       return judged(
         seen(
           all,
-          [...nodes, { node: 'node02', link }].map((one) => ({ kind: 'link' as const, ...one })),
+          [...nodes, { node: 'node02', connection }].map((one) => ({ kind: 'connection' as const, ...one })),
         ),
       );
     };
@@ -394,7 +398,7 @@ describe('a simulated boot', () => {
       failure: {
         node: 'node03',
         name: 'flaredb-cluster-join',
-        words: 'exit 1, 5 restarts, log "join refused by leader: 409 member id already in use"',
+        message: 'exit 1, 5 restarts, log "join refused by leader: 409 member id already in use"',
       },
     });
     expect(all.slice(0, first).every(({ outcome }) => outcome.kind === 'not-yet')).toBe(true);

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { subjectName } from '../../../src/model/finding.ts';
-import { dependenciesOf, isHard } from '../../../src/model/topology/graph.ts';
+import { dependenciesOf, isHardDependency } from '../../../src/model/topology/graph.ts';
 import { cases } from '../../helpers/cases.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 
@@ -18,7 +18,7 @@ const faults = fc.uniqueArray(
 type Faults = readonly (readonly [service: string, node: string])[];
 
 const requiredBy = (service: string): readonly string[] =>
-  dependenciesOf(topology, service).flatMap((one) => (isHard(one) ? [one.service] : []));
+  dependenciesOf(topology, service).flatMap((one) => (isHardDependency(one) ? [one.service] : []));
 
 /** Too few members are up, so the service works on no node. */
 const isLost = (service: string, all: Faults): boolean =>

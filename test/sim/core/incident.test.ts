@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { cluesOf } from '../../../src/diagnose/clues/clues.ts';
-import { withActs } from '../../../src/history/incident/incident.ts';
+import { withOperatorActions } from '../../../src/history/incident/incident.ts';
+import { splitIntoIncidents } from '../../../src/history/incident/incident-times.ts';
 import { totalMs } from '../../../src/history/incident/tracker.ts';
-import { troubledTimes } from '../../../src/history/incident/troubled-times.ts';
-import type { Change } from '../../../src/model/change.ts';
+import type { Change } from '../../../src/model/node-changes.ts';
 import { shopWithoutCapabilities } from '../../unit/diagnose/shop.ts';
 import { type Answers, fail, pass, worldOf } from '../../unit/diagnose/world.ts';
 import {
@@ -37,7 +37,7 @@ describe('the period of an incident', () => {
   it('agrees with the times that the recorded changes give', () => {
     const { incident, events } = play([HEALTHY, refusing(60, ...QUORUM), HEALTHY]);
     expect(incident).toMatchObject({ fromMs: at(24), toMs: at(82), healthyMs: at(82), isOpen: false });
-    expect(troubledTimes(events)).toEqual([{ fromMs: at(24), toMs: at(82) }]);
+    expect(splitIntoIncidents(events)).toEqual([{ fromMs: at(24), toMs: at(82) }]);
   });
 
   const minor = 'novanet@node01';
@@ -71,9 +71,10 @@ describe('the period of an incident', () => {
   });
 
   it('ends between two outages, although a minor fault lasts', () => {
-    const [calm, outage] = [refusing(240, minor), refusing(60, minor, ...QUORUM)];
+    const calm = refusing(240, minor);
+    const outage = refusing(60, minor, ...QUORUM);
     const { events } = play([refusing(20, minor), outage, calm, outage, refusing(10, minor)]);
-    expect(troubledTimes(events)).toMatchObject([{ toMs: at(82) }, { fromMs: at(324) }]);
+    expect(splitIntoIncidents(events)).toMatchObject([{ toMs: at(82) }, { fromMs: at(324) }]);
   });
 });
 
@@ -177,7 +178,8 @@ describe('a fault', () => {
   });
 
   it('is listed once if it spreads, is repaired in parts, or returns', () => {
-    const [first, both] = [refusing(10, 'chainfire@node03'), refusing(10, ...QUORUM)];
+    const first = refusing(10, 'chainfire@node03');
+    const both = refusing(10, ...QUORUM);
     const { faults } = incidentOf(HEALTHY, first, both, first, { seconds: 16 }, both, HEALTHY);
     expect(faults).toMatchObject([{ subjects: QUORUM, fromMs: at(24), toMs: at(78) }]);
   });
@@ -293,8 +295,8 @@ describe('the changes and actions of an incident', () => {
   it('do not list the commands of an action as changes', () => {
     const others = [sudo(5, 'systemctl restart iam'), sudo(42, 'vi /etc/chainfire.toml')];
     const { incident } = outageWith(...others, sudo(41, 'systemctl restart -- chainfire.service'));
-    expect(withActs(incident, [restart('chainfire@node02', 40)]).changes).toMatchObject(others);
-    expect(withActs(incident, [restart('chainfire@node03', 40)]).changes).toHaveLength(3);
+    expect(withOperatorActions(incident, [restart('chainfire@node02', 40)]).changes).toMatchObject(others);
+    expect(withOperatorActions(incident, [restart('chainfire@node03', 40)]).changes).toHaveLength(3);
   });
 
   it('include the actions that ran from just before the fault until the recovery', () => {
@@ -305,6 +307,9 @@ describe('the changes and actions of an incident', () => {
       restart('during', 30),
       restart('late', 70),
     ];
-    expect(withActs(incident, acts).acts.map(({ id }) => id)).toEqual(['overlapping', 'during']);
+    expect(withOperatorActions(incident, acts).actions.map(({ id }) => id)).toEqual([
+      'overlapping',
+      'during',
+    ]);
   });
 });

@@ -103,10 +103,10 @@ describe('observations of several nodes', () => {
       fc.property(histories, (history) => {
         const last = reported(history, judged).at(-1);
         if (last === undefined) throw new Error('empty history');
-        const links = (history.batches.at(-1) ?? []).filter(
-          ({ kind }) => kind === 'link' || kind === 'units',
+        const connections = (history.batches.at(-1) ?? []).filter(
+          ({ kind }) => kind === 'connection' || kind === 'units',
         );
-        const again = seen({ ...last, previous: judged(last) }, links);
+        const again = seen({ ...last, previous: judged(last) }, connections);
         const before = judged(last);
         const after = judged(again);
         expect([...after.instances.values()].map(({ id, verdict }) => [id, verdict])).toEqual(

@@ -35,10 +35,10 @@ describe('the scenario steady', () => {
         expect(world.endpoint(node, service.name)).toEqual({ kind: 'open', delayMs: 0 });
         for (const spec of service.checks) {
           if (spec.kind === 'https' && spec.text !== undefined)
-            expect(world.answer(node, service.name, spec).body).toBe(spec.text);
+            expect(world.response(node, service.name, spec).body).toBe(spec.text);
           if (spec.kind !== 'https' || !spec.json) continue;
-          expect(world.answer(node, service.name, spec).status).toBe(200);
-          const body = JSON.parse(world.answer(node, service.name, spec).body) as Record<string, unknown>;
+          expect(world.response(node, service.name, spec).status).toBe(200);
+          const body = JSON.parse(world.response(node, service.name, spec).body) as Record<string, unknown>;
           const { raft: _, ...facts } = documented(service.name);
           expect(body).toMatchObject(facts);
           expect(Object.keys(body)).toEqual(spec.fields.map((field) => field.name));
@@ -189,9 +189,9 @@ test('split-brain: chainfire has two leaders and two cluster sizes until the sep
 
 test('unit files of one node change, systemd reloads them, and later stops follow them', () => {
   const world = worldOf('steady');
-  world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', says: { requires: [] } });
-  const says = { requires: ['flaredb.service'] };
-  world.inject({ kind: 'unit-file', node: 'node02', unit: 'k8shost.service', says });
+  world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
+  const edit = { requires: ['flaredb.service'] };
+  world.inject({ kind: 'unit-file', node: 'node02', unit: 'k8shost.service', edit });
   const units = () =>
     ['flaredb.service', 'k8shost.service'].map((name) => world.node('node02')?.manager?.unit(name));
   const requires = () => units().map((unit) => unit?.definition.requires);
@@ -217,7 +217,7 @@ test('unit files of one node change, systemd reloads them, and later stops follo
 
 test('a boot also reads changed unit files', () => {
   const world = worldOf('steady');
-  world.inject({ kind: 'unit-file', node: 'node02', unit: 'iam.service', says: { requires: [] } });
+  world.inject({ kind: 'unit-file', node: 'node02', unit: 'iam.service', edit: { requires: [] } });
   world.inject({ kind: 'vanish', node: 'node02' });
   world.clearFaults();
   world.advance(120_000);

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
-import type { LinkState, ProbeResult } from '../../../src/model/observation.ts';
+import type { ProbeResult, SshState } from '../../../src/model/observation.ts';
 import { deepTest } from '../../helpers/cases.ts';
 import {
   DOWN_ON,
@@ -79,7 +79,7 @@ const darkOn =
     nodes.includes(target.node) ? unreachable(target, atMs) : undefined;
 
 const quorumsLost = (states: readonly Cluster[]): boolean =>
-  states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.standing === 'lost'));
+  states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.status === 'lost'));
 
 describe('a network failure', () => {
   test('marks no quorum as lost and no node as down until no node answers', () => {
@@ -148,10 +148,10 @@ describe('a network failure', () => {
 });
 
 const REFUSED = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
-const links = (world: World, link: LinkState, nodes: readonly string[]): World =>
+const connections = (world: World, connection: SshState, nodes: readonly string[]): World =>
   seen(
     world,
-    nodes.map((node) => ({ kind: 'link', node, link }) as const),
+    nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
   );
 
 describe('a host that boots', () => {
@@ -161,10 +161,10 @@ describe('a host that boots', () => {
       nodes.includes(target.node) ? fail(atMs, 'refused') : undefined;
   /** The cluster after ssh to these nodes was lost; it is refused since then. */
   const gone = (nodes: readonly string[], size = 3): World => {
-    const up = links(healthy(size), { state: 'up', sinceMs: 0 }, ['node01', 'node02', 'node03']);
+    const up = connections(healthy(size), { state: 'up', sinceMs: 0 }, ['node01', 'node02', 'node03']);
     const units = up.topology.services.map((service) => unit(service.unit, activeFor(900_000)));
     const known = nodes.reduce((world, node) => looked(world, node, units), up);
-    return links(known, { state: 'failed', sinceMs: known.nowMs, failure: REFUSED }, nodes);
+    return connections(known, { state: 'failed', sinceMs: known.nowMs, failure: REFUSED }, nodes);
   };
 
   test('is reported as booting, whatever its last snapshot said', () => {
@@ -180,7 +180,7 @@ describe('a host that boots', () => {
     expect(judged(world).nodes.get('node02')).toMatchObject({ verdict: 'starting', power: 'booting' });
 
     // Once ssh is back, the first snapshot decides.
-    const back = links(world, { state: 'up', sinceMs: world.nowMs }, ['node02']);
+    const back = connections(world, { state: 'up', sinceMs: world.nowMs }, ['node02']);
     expect(judged(back).headline.sentence).toBe('node02 may be booting: no data from systemd yet.');
     const starting = back.topology.services.map((service) =>
       unit(service.unit, { active: 'inactive', sub: 'dead', job: 7 }),
@@ -226,7 +226,7 @@ describe('a host that boots', () => {
   });
 
   test('is shutting down when systemd says so and none of its services answers', () => {
-    const world = links(healthy(), { state: 'up', sinceMs: 0 }, ['node02']);
+    const world = connections(healthy(), { state: 'up', sinceMs: 0 }, ['node02']);
     const units = world.topology.services.map((service) => unit(service.unit, { active: 'deactivating' }));
     const snapshot = { atMs: world.nowMs, monotonicMs: 1_000_000, systemState: 'stopping', units };
     const stopping = seen(world, [{ kind: 'units', node: 'node02', snapshot }]);

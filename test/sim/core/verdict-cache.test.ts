@@ -36,7 +36,7 @@ const TELLS: Readonly<Record<string, Tell>> = {
     return batch.filter((one) => reported.has(nodeOf(one)));
   },
   'one kind of facts': (batch, chance) => {
-    const kind = (['probe', 'units', 'link', 'probe'] as const)[chance()];
+    const kind = (['probe', 'units', 'connection', 'probe'] as const)[chance()];
     return batch.filter((one) => one.kind === kind && chance() < 2);
   },
   'very few facts': (batch, chance) => batch.filter(() => chance() + chance() + chance() < 1),
@@ -137,7 +137,8 @@ test('a failed instance keeps its cached verdict, except for the seconds until i
   const { step, now } = compared(looked(looked(down, 'node02', [trying]), 'node03', [failed]));
   const at = (id: 'flaredb@node02' | 'iam@node03') => now().previous?.instances.get(id);
   step(now());
-  const [counted, still] = [at('flaredb@node02'), at('iam@node03')];
+  const counted = at('flaredb@node02');
+  const still = at('iam@node03');
   expect([counted?.verdict, still?.verdict]).toEqual(['down', 'down']);
   expect(reasonText(counted?.reason)).toMatch(/next try in/u);
   step(later(now(), 1000));

@@ -14,7 +14,7 @@ import { instanceId } from '../../../src/model/inventory.ts';
 import { assessmentOf, causeOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
-import { BOOT_MAX_MS, isCrashing, isUp } from '../../../src/model/unit.ts';
+import { BOOT_MAX_MS, isCrashing, isUp } from '../../../src/model/unit-state.ts';
 import { nextProblem, treeRows } from '../../../src/state/tree/rows.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
@@ -101,7 +101,7 @@ describe('an instance at start-up', () => {
         expect(instance.verdict).toBe('unknown');
         expect(['ok', 'starting', 'late']).not.toContain(hasty.instances.get(id)?.verdict);
         expect(world.facts.units.has(instance.node)).toBe(false);
-        expect(world.facts.links.get(instance.node)?.state).not.toBe('none');
+        expect(world.facts.connections.get(instance.node)?.state).not.toBe('none');
       }
     });
     expect(patient).toBeGreaterThan(enough(3));
@@ -184,7 +184,7 @@ describe('root causes', () => {
   /** At the start, a member that answers badly may only lack the others, which have not been polled yet. */
   const isOpen = (service: string, state: Cluster, { facts, nowMs, options }: World): boolean =>
     nowMs - facts.startedAtMs < options.firstPollMs &&
-    state.services.get(service)?.quorum?.standing === 'unknown';
+    state.services.get(service)?.quorum?.status === 'unknown';
 
   test('cover each failing instance once, as a subject or as a symptom', () => {
     let explained = 0;
@@ -211,12 +211,12 @@ describe('root causes', () => {
   test('have a place, a text and a time range for the change', () => {
     always((state, world) => {
       for (const cause of state.causes) {
-        const { where, changed, sinceMs, subjects, nodes, verdict, kind } = cause;
+        const { where, changeInterval, sinceMs, subjects, nodes, verdict, kind } = cause;
         expect(where).not.toBe('');
         expect(`${where} ${causeText(cause)}`).not.toMatch(/\n|undefined|NaN|Infinity/u);
         expect(subjects.length).toBeGreaterThan(0);
-        expect(changed.fromMs).toBeLessThanOrEqual(changed.toMs);
-        expect(changed.toMs).toBeLessThanOrEqual(world.nowMs);
+        expect(changeInterval.fromMs).toBeLessThanOrEqual(changeInterval.toMs);
+        expect(changeInterval.toMs).toBeLessThanOrEqual(world.nowMs);
         expect(sinceMs).toBeLessThanOrEqual(world.nowMs);
         expect([...state.nodes.keys()].filter((name) => nodes.includes(name))).toEqual(nodes);
         if (verdict === 'down') expect(['down', 'degraded']).toContain(state.verdict);
@@ -349,8 +349,8 @@ describe('the roll-up', () => {
       for (const { quorum, verdict } of state.services.values()) {
         if (quorum === undefined) continue;
         const split = quorum.faults.some((fault) => fault.kind === 'two-leaders');
-        if (quorum.standing === 'lost') expect(['down', 'blocked']).toContain(verdict);
-        if (quorum.standing !== 'lost' && split) expect(verdict).toBe('down');
+        if (quorum.status === 'lost') expect(['down', 'blocked']).toContain(verdict);
+        if (quorum.status !== 'lost' && split) expect(verdict).toBe('down');
         if (quorum.votes < quorum.members.length) expect(verdict).not.toBe('ok');
       }
     });
@@ -366,7 +366,7 @@ describe('the roll-up', () => {
         expect(outside).toBeGreaterThanOrEqual(0);
         expect(quorum.faults.some((fault) => fault.kind === 'beyond-inventory')).toBe(outside > 0);
         expect(quorum.votes).toBeLessThanOrEqual(quorum.expected);
-        if (quorum.standing === 'held') {
+        if (quorum.status === 'held') {
           held += 1;
           expect(quorum.votes + outside).toBeGreaterThanOrEqual(quorum.needed);
         }
@@ -405,7 +405,7 @@ describe('the roll-up', () => {
           const isRow = rows.some(
             (row) => row.severity === 'lost' && row.capabilities.includes(capability.id),
           );
-          return isRow && (service?.quorum?.standing === 'lost' || none);
+          return isRow && (service?.quorum?.status === 'lost' || none);
         });
         expect(culprits).not.toEqual([]);
       }
@@ -550,7 +550,7 @@ describe('events', () => {
               expect(state.nodes.get(instance.node)?.reachable).toBe(true);
             }
             const gotBad = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
-            const isAgain = causeOf(state, instance)?.rhythm !== undefined;
+            const isAgain = causeOf(state, instance)?.recurrence !== undefined;
             if (gotBad && !isAgain && before?.verdict !== instance.verdict)
               expect(event?.to).toBe(instance.verdict);
           }

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { blockerOf } from '../../../src/commands/wait/conditions.ts';
 import type { Sighting } from '../../../src/commands/wait/failure.ts';
 import { isWholeBoot, type WaitGoal } from '../../../src/commands/wait/goal.ts';
-import { createChangeFilter } from '../../../src/commands/wait/output.ts';
+import { createChangeFilter } from '../../../src/commands/wait/writers.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import { cases } from '../../helpers/cases.ts';

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import type { Stop, WhatIf } from '../../../src/diagnose/what-if/model.ts';
+import type { Stop, WhatIf } from '../../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import type { CapabilityState, Cluster, ClusterHealth } from '../../../src/model/cluster.ts';
 import { cases } from '../../helpers/cases.ts';
@@ -70,7 +70,7 @@ describe('a stop', () => {
         if (quorum === undefined || then === undefined) continue;
         expect(then.votes).toBeLessThanOrEqual(quorum.votes);
         expect(then.expected).toBe(quorum.expected);
-        expect(STANDING[then.standing]).toBeGreaterThanOrEqual(STANDING[quorum.standing]);
+        expect(STANDING[then.status]).toBeGreaterThanOrEqual(STANDING[quorum.status]);
       }
     });
   });

@@ -6,11 +6,11 @@ import type { Output, Shell } from '../../../src/demo/shell/reply.ts';
 import { ScriptRun } from '../../../src/demo/shell/session.ts';
 import { pause } from '../../../src/lib/pause.ts';
 import type { NodeName } from '../../../src/model/inventory.ts';
-import type { LinkState, SshFailure } from '../../../src/model/observation.ts';
+import type { SshFailure, SshState } from '../../../src/model/observation.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
-import { CANCELLED, CLOSING } from '../../../src/observe/ssh/connection.ts';
-import type { Links, LinksOptions } from '../../../src/observe/ssh/control.ts';
-import type { Link, OpenEnd, RunResult } from '../../../src/observe/ssh/types.ts';
+import { CANCELLED, CLOSING } from '../../../src/observe/ssh/master-connection.ts';
+import type { SshPool, SshPoolOptions } from '../../../src/observe/ssh/pool.ts';
+import type { OpenCommandEnd, RunResult, SshConnection } from '../../../src/observe/ssh/types.ts';
 
 export type SentCommand = { readonly node: NodeName; readonly line: string; readonly input?: string };
 
@@ -29,7 +29,7 @@ export type Wires = {
   rewrite?: (out: string, command: SentCommand) => string;
 };
 
-type TwinOptions = Pick<LinksOptions, 'nodes' | 'clock' | 'onState'>;
+type TwinOptions = Pick<SshPoolOptions, 'nodes' | 'clock' | 'onState'>;
 
 const ROUND_TRIP_MS = 10;
 /** How often a connection checks that its node is there. */
@@ -43,7 +43,7 @@ const REFUSED: SshFailure = { kind: 'refused', detail: 'connection refused', rem
 
 const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOptions) => {
   const { runner, user = 'ops' } = wires;
-  let state: LinkState = { state: 'none' };
+  let state: SshState = { state: 'none' };
   let stopChecking: (() => void) | undefined;
   /** How to end each command that is running. */
   const running = new Set<(failure: SshFailure) => void>();
@@ -96,7 +96,7 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     return stop;
   };
 
-  const runLine: Link['runLine'] = async (
+  const runLine: SshConnection['runLine'] = async (
     line,
     { timeoutMs, input, signal = new AbortController().signal },
   ) => {
@@ -114,10 +114,11 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     const { promise, resolve } = Promise.withResolvers<RunResult>();
     const fail = (failure: SshFailure): void => resolve(failed(failure, true));
     const cancel = (): void => fail(CANCELLED);
-    const endDeadline = clock.afterServed(timeoutMs, () => fail(UNREACHABLE));
+    const endDeadline = clock.afterActiveMs(timeoutMs, () => fail(UNREACHABLE));
     running.add(fail);
     signal.addEventListener('abort', cancel);
-    let [stdout, stderr] = ['', ''];
+    let stdout = '';
+    let stderr = '';
     const stop = follow({ node, line, input }, ({ out, err, code: exitCode }) => {
       stdout += out;
       stderr += err;
@@ -133,11 +134,13 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     });
   };
 
-  const open: Link['open'] = async (words) => {
+  const open: SshConnection['open'] = async (words) => {
     if (state.state !== 'up') return { ok: false, failure: UNREACHABLE };
     const line = remoteCommand(words);
-    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-    const { promise, resolve } = Promise.withResolvers<OpenEnd>();
+    const stdin = new PassThrough();
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
+    const { promise, resolve } = Promise.withResolvers<OpenCommandEnd>();
     const fail = (failure: SshFailure): void => resolve({ kind: 'failed', failure });
     let errors = '';
     const exit = (exitCode: number): void => resolve({ kind: 'exited', exitCode, stderr: errors.trim() });
@@ -167,7 +170,7 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     return { ok: true, command: { stdin, stdout, stderr, ended, close: () => fail(CANCELLED) } };
   };
 
-  const link: Link = {
+  const connection: SshConnection = {
     node,
     state: () => state,
     isIndirect: async () => false,
@@ -183,38 +186,39 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     state = { state: 'failed', sinceMs: clock.now(), failure: CLOSING };
     for (const fail of [...running]) fail(CLOSING);
   };
-  return { ...link, connect, close };
+  return { ...connection, connect, close };
 };
 
-export const simulatedLinks = (wires: Wires, options: TwinOptions): Links => {
-  const links = new Map<NodeName, ReturnType<typeof simulatedLink>>();
-  const update: Links['update'] = (nodes) => {
-    for (const [name, link] of links) {
+export const simulatedLinks = (wires: Wires, options: TwinOptions): SshPool => {
+  const connections = new Map<NodeName, ReturnType<typeof simulatedLink>>();
+  const update: SshPool['update'] = (nodes) => {
+    for (const [name, connection] of connections) {
       if (nodes.some((node) => node.name === name)) continue;
-      link.close();
-      links.delete(name);
+      connection.close();
+      connections.delete(name);
     }
-    for (const { name } of nodes) if (!links.has(name)) links.set(name, simulatedLink(name, wires, options));
+    for (const { name } of nodes)
+      if (!connections.has(name)) connections.set(name, simulatedLink(name, wires, options));
   };
-  const states = () => new Map([...links].map(([name, link]) => [name, link.state()]));
+  const states = () => new Map([...connections].map(([name, connection]) => [name, connection.state()]));
   update(options.nodes);
   return {
-    link: (node) => links.get(node),
-    shell: () => ({ ok: true, words: ['true'], lost: async () => undefined }),
+    connection: (node) => connections.get(node),
+    shell: () => ({ ok: true, argv: ['true'], lost: async () => undefined }),
     states,
     hasGivenUp: () => false,
     needsPrompt: async () => {
-      await Promise.all([...links.values()].map((link) => link.connect()));
+      await Promise.all([...connections.values()].map((connection) => connection.connect()));
       return false;
     },
     connectAll: () => {},
     preflight: async () => {
-      await Promise.all([...links.values()].map((link) => link.connect()));
+      await Promise.all([...connections.values()].map((connection) => connection.connect()));
       return states();
     },
     logIn: async () => {},
     testLogin: async (node) => {
-      const failure = await links.get(node)?.connect();
+      const failure = await connections.get(node)?.connect();
       return { failure, isAuthenticated: failure === undefined, durationMs: 0 };
     },
     update,

@@ -11,7 +11,7 @@ import { WriteStream } from 'node:tty';
 import xterm from '@xterm/headless';
 import { expect, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { runArgs } from '../../../src/commands/run-words.ts';
+import { runArgs } from '../../../src/commands/run-args.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { Runner } from '../../../src/demo/servers/runner.ts';
 import {
@@ -96,12 +96,13 @@ export const simulate = ({
   const runner = new Runner({ world, clock, speed });
   const wires: Wires = { runner, sent: [], cut: new Map() };
   const network: Network = {
-    createLinks: (options) => simulatedLinks(wires, options),
+    createSshPool: (options) => simulatedLinks(wires, options),
     createProber: (options) => simulatedProber(runner, options),
   };
   const directory = mkdtempSync(join(tmpdir(), 'pt-sim-'));
   const stateHome = newStateHome();
-  const [configFile, auditFile] = [join(directory, 'plasmatop.yaml'), join(directory, 'audit.jsonl')];
+  const configFile = join(directory, 'plasmatop.yaml');
+  const auditFile = join(directory, 'audit.jsonl');
   /** Writes plasmatop.yaml anew, with these sections in place of the default ones. */
   const configure = (settings: Settings): void => {
     const defaults = {
@@ -146,7 +147,7 @@ export const simulate = ({
     const exited = runArgs(words.includes('--config') ? words : [...words, '--config', configFile], {
       ...environment,
       version: 'simulated',
-      begin: () => ({ ...environment, ...runtime, takeCrashes: () => {}, takeInterrupts: () => {} }),
+      begin: () => ({ ...environment, ...runtime, setCrashHandler: () => {}, setInterruptHandler: () => {} }),
     });
     /** Ends the program as a signal does, and resolves with its exit code. */
     const stop = (): Promise<number> => {
@@ -159,7 +160,8 @@ export const simulate = ({
 
   /** Starts a command without a terminal. It goes on while the test lets time pass. */
   const start = (...words: readonly string[]) => {
-    const [out, err] = [output(), output()];
+    const out = output();
+    const err = output();
     const streams = { stdin: new PassThrough().end(), stdout: out.stream, stderr: err.stream };
     const { exited, stop } = begin(words, streams as never);
     /** Lets time pass until the command has ended. */
@@ -250,11 +252,11 @@ export const simulate = ({
     /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
     onNode: async (node: NodeName, line: string, user?: string): Promise<string> => {
       const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };
-      const links = simulatedLinks({ runner, user, sent: [], cut: new Map() }, options);
+      const connections = simulatedLinks({ runner, user, sent: [], cut: new Map() }, options);
       const ran = await clock.resolve(
-        Promise.resolve(links.link(node)?.runLine(line, { timeoutMs: 120_000 })),
+        Promise.resolve(connections.connection(node)?.runLine(line, { timeoutMs: 120_000 })),
       );
-      await links.close();
+      await connections.close();
       expect(ran).toMatchObject({ ok: true, exitCode: 0 });
       return ran?.ok ? ran.stdout : '';
     },

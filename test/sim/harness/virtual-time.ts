@@ -64,12 +64,12 @@ export const startVirtualTime = (): VirtualClock => {
   const timers = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] as const;
   vi.useFakeTimers({ now: START, toFake: [...timers, 'Date', 'performance'] });
   let lostMs = 0;
-  const served = (): number => performance.now() - lostMs;
-  const afterServed: Clock['afterServed'] = (ms, callback) => {
+  const activeMs = (): number => performance.now() - lostMs;
+  const afterActiveMs: Clock['afterActiveMs'] = (ms, callback) => {
     const lostBeforeMs = lostMs;
     let cancel = systemClock.after(ms, () => {
       if (lostMs === lostBeforeMs) callback();
-      else cancel = afterServed(lostMs - lostBeforeMs, callback);
+      else cancel = afterActiveMs(lostMs - lostBeforeMs, callback);
     });
     return () => cancel();
   };
@@ -103,8 +103,8 @@ export const startVirtualTime = (): VirtualClock => {
   return {
     ...systemClock,
     monotonic: () => performance.now(),
-    served,
-    afterServed,
+    activeMs,
+    afterActiveMs,
     timeout: (ms) => {
       const controller = new AbortController();
       setTimeout(() => controller.abort(), ms);

@@ -4,14 +4,14 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { detectorOf } from '../../../src/diagnose/detectors/list.ts';
-import { judge } from '../../../src/diagnose/judge.ts';
+import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { isFault } from '../../../src/diagnose/rank.ts';
-import { observe } from '../../../src/facts/fold-facts.ts';
+import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import { openRecording } from '../../../src/history/recording/reader.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import { causesOf, subjectName } from '../../../src/model/finding.ts';
-import { isLinkUp, isOutOfReach } from '../../../src/model/lookup.ts';
+import { isNodeUnreachable, isSshUp } from '../../../src/model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../../src/model/observation.ts';
 import { topologyOf } from '../../unit/diagnose/shop.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
@@ -29,10 +29,10 @@ const withWiki = (cluster: Cluster, node: string, state: Partial<UnitFacts>): Cl
   const nodes = inventory.nodes.map((one) =>
     one.name === node ? { ...one, services: [...one.services, 'wiki'] } : one,
   );
-  return judge({
+  return evaluateCluster({
     topology: { ...topology, services: [...topology.services, ...WIKI] },
     inventory: { ...inventory, nodes },
-    facts: observe(facts, [
+    facts: applyObservations(facts, [
       { kind: 'units', node, snapshot: { ...snapshot, units: [...snapshot.units, unit('wiki', state)] } },
     ]),
     options,
@@ -62,7 +62,7 @@ const diagnosisOf = (cluster: Cluster): readonly string[] => {
 
 const expectNoEffectOfUnrelatedFault = (cluster: Cluster): void => {
   const readable = [...cluster.facts.units.keys()].filter(
-    (node) => isLinkUp(cluster, node) && !isOutOfReach(cluster, node),
+    (node) => isSshUp(cluster, node) && !isNodeUnreachable(cluster, node),
   );
   for (const node of readable.slice(0, 3)) {
     const failed = withWiki(cluster, node, FAILED);

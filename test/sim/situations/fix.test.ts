@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../src/act/plan/changed.ts';
-import { causesLeft } from '../../../src/act/plan/fix-steps.ts';
+import { objectionsSinceConfirmation } from '../../../src/act/plan/compare-plans.ts';
+import { causesRemainingAfter } from '../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { rolloutText } from '../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
@@ -13,7 +13,7 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import type { Action, Plan } from '../../../src/model/action.ts';
 import { actionName, targetName } from '../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../src/model/lookup.ts';
-import { isUp } from '../../../src/model/unit.ts';
+import { isUp } from '../../../src/model/unit-state.ts';
 import { runCommand } from '../../../src/state/keys/run-command.ts';
 import { outcomeOf } from '../../../src/state/outcome.ts';
 import { cases, deepTest, enough } from '../../helpers/cases.ts';
@@ -28,7 +28,7 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
   meanwhile();
   const sent: string[] = [];
   /** For each action that was sent, those that ran at that moment. */
-  const beside: Record<string, readonly string[]> = {};
+  const concurrentActions: Record<string, readonly string[]> = {};
   const running = new Set<string>();
   const said: string[] = [];
   const listeners = new Set<() => void>();
@@ -40,9 +40,9 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
   const execute = async (shown: Plan): Promise<Action> => {
     const { verb, target, units, starts, commands } = shown;
     const fresh = planAction({ verb, target, cluster: state(), sudo: false });
-    expect([...fresh.refusals, ...changedSince(shown, fresh, 0)]).toEqual([]);
+    expect([...fresh.refusals, ...objectionsSinceConfirmation(shown, fresh, 0)]).toEqual([]);
     sent.push(actionName(shown));
-    beside[actionName(shown)] = [...running];
+    concurrentActions[actionName(shown)] = [...running];
     running.add(actionName(shown));
     for (const command of commands) run(target.node, command);
     await pass(60);
@@ -51,7 +51,7 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
       isUp(unitOn(state(), target.node, unit)),
     );
     const outcome = isBack ? 'succeeded' : 'failed';
-    return { id: actionName(shown), plan: shown, phase: 'done', startedAtMs: 0, outcome, words: outcome };
+    return { id: actionName(shown), plan: shown, phase: 'done', startedAtMs: 0, outcome, message: outcome };
   };
   const now = (): number => state().atMs;
   const rollouts = createRollouts({
@@ -62,22 +62,28 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
       return () => listeners.delete(listener);
     },
     pollNow: (node) => void (node === plan.targets[0]?.node && pass(2)),
-    clock: { ...systemClock, now, monotonic: now, served: now },
+    clock: { ...systemClock, now, monotonic: now, activeMs: now },
     audit: { write: async () => ({ ok: true }) },
     onRollout: (rollout) => said.push(rolloutText(rollout)),
     runner: { objections: () => [], cancel: () => {}, execute },
   });
-  return { typed: plan.typed, sent, beside, said, ...(await rollouts.execute(plan)) };
+  return { typed: plan.confirmationText, sent, concurrentActions, said, ...(await rollouts.execute(plan)) };
 };
 
-const expectShownOrder = ({ plan, sent, beside, steps, words }: Awaited<ReturnType<typeof fix>>): void => {
+const expectShownOrder = ({
+  plan,
+  sent,
+  concurrentActions,
+  steps,
+  message,
+}: Awaited<ReturnType<typeof fix>>): void => {
   const stages = new Map(plan.steps.map((step) => [actionName(step.plan), step.stage]));
   // The steps of one stage are shown under one number, and run side by side.
   const shown = [...stages].flatMap(([name, stage]) => (sent.includes(name) ? [stage] : []));
   expect(sent.map((name) => stages.get(name))).toEqual(shown);
   for (const name of sent)
-    for (const other of beside[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
-  expect(words.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
+    for (const other of concurrentActions[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
+  expect(message.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
 };
 
 describe('what the confirmation of the fix shows', () => {
@@ -96,7 +102,7 @@ describe('what the confirmation of the fix shows', () => {
     incident.wait(30);
     const ended = await fix(incident);
     expectShownOrder(ended);
-    expect(ended.beside).toEqual({
+    expect(ended.concurrentActions).toEqual({
       'bring-up node02': [],
       'bring-up node04': ['bring-up node02'],
       'restart fiberlb@node01': [],
@@ -109,7 +115,10 @@ describe('what the confirmation of the fix shows', () => {
     incident.systemctl('node02', 'stop', CHAINFIRE);
     incident.wait(30);
     const left = () =>
-      causesLeft(incident.state(), planRequest({ verb: 'fix', cluster: incident.state(), sudo: false }));
+      causesRemainingAfter(
+        incident.state(),
+        planRequest({ verb: 'fix', cluster: incident.state(), sudo: false }),
+      );
     expect(left()).toEqual([]);
     incident.unreachable('node03');
     incident.wait(60);
@@ -124,7 +133,7 @@ describe('the order of the steps', () => {
     incident.systemctl('node03', 'stop', CHAINFIRE);
     incident.wait();
     expect(plannedSteps(incident.state())[0]).toMatchObject({
-      words: 'start chainfire, flaredb, iam on node03',
+      message: 'start chainfire, flaredb, iam on node03',
       regains: ['chainfire', 'flaredb'],
     });
   });
@@ -155,7 +164,7 @@ describe('the fix', () => {
     const ended = await fix(incident);
     expect(ended).toMatchObject({
       state: 'done',
-      words: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
+      message: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
     });
     expect(ended.typed).toBeUndefined();
     expect(incident.state().verdict).toBe('ok');
@@ -176,7 +185,7 @@ describe('the fix', () => {
     const ended = await fix(incident);
     expect(ended.sent).toEqual(['restart chainfire@node02', 'restart fiberlb@node03']);
     expect(ended.state).toBe('stopped');
-    expect(ended.words).toMatch(
+    expect(ended.message).toMatch(
       /^not fixed: .*; done restart fiberlb@node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
     );
   });
@@ -185,14 +194,14 @@ describe('the fix', () => {
     const incident = startIncident();
     for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
-    const { said, words } = await fix(incident, () => {
+    const { said, message } = await fix(incident, () => {
       incident.systemctl('node02', 'start', 'fiberlb.service');
       incident.wait(30);
     });
     expect(said).toContain(
       'working on restart fiberlb@node03; skipped restart fiberlb@node02 (not needed at present)',
     );
-    expect(words).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
+    expect(message).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });
 
   it('sends nothing that was not shown, or that is no longer needed', async () => {
@@ -206,7 +215,7 @@ describe('the fix', () => {
       incident.wait(30);
     });
     expect(ended.sent).toEqual(['restart fiberlb@node02']);
-    expect(ended).toMatchObject({ state: 'stopped', words: expect.stringMatching(/^not fixed: /u) });
+    expect(ended).toMatchObject({ state: 'stopped', message: expect.stringMatching(/^not fixed: /u) });
   });
 });
 

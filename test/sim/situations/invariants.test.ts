@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
-import { judge } from '../../../src/diagnose/judge.ts';
+import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import { cases } from '../../helpers/cases.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
@@ -15,11 +15,11 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, causes }) =>
   test('has the same steps in a process that has made only two judgements', () => {
     const incident = startIncident(nodes, scenario);
     happens(incident);
-    const previous = judge({ ...incident.state(), nowMs: incident.state().atMs });
+    const previous = evaluateCluster({ ...incident.state(), nowMs: incident.state().atMs });
     // Two leaders count only if a second poll confirms them.
     incident.wait(4);
     const old = incident.state();
-    expect(stepsOf(judge({ ...old, nowMs: old.atMs, previous }))).toEqual(stepsOf(old));
+    expect(stepsOf(evaluateCluster({ ...old, nowMs: old.atMs, previous }))).toEqual(stepsOf(old));
   });
 
   const isRepairable = causes.length > 0 && causes.every((cause) => /^(?:failed|step)/u.test(cause));

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../scripts/status-schema.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { statusJson } from '../../../src/commands/status/json.ts';
-import { statusText } from '../../../src/commands/status/output.ts';
+import { statusText } from '../../../src/commands/status/text.ts';
 import { asObserved } from '../../../src/diagnose/impact/dependants.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import type { Finding } from '../../../src/model/finding.ts';

@@ -1,16 +1,16 @@
 /** Simulates a small cluster for action tests. The real core observes and judges its facts. */
 
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import { judge } from '../../../src/diagnose/judge.ts';
-import { emptyFacts, observe } from '../../../src/facts/fold-facts.ts';
-import { kindOf } from '../../../src/model/checks/kinds.ts';
-import type { Cluster, ClusterFacts, JudgeOptions } from '../../../src/model/cluster.ts';
+import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
+import { applyObservations, emptyFacts } from '../../../src/facts/fold-facts.ts';
+import { checkKindOf } from '../../../src/model/checks/kinds.ts';
+import type { Cluster, ClusterFacts, EvaluationOptions } from '../../../src/model/cluster.ts';
 import type { CheckTarget, InstanceId, Inventory, NodeName } from '../../../src/model/inventory.ts';
-import type { LinkState, Observation, ProbeResult, UnitFacts } from '../../../src/model/observation.ts';
+import type { Observation, ProbeResult, SshState, UnitFacts } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
 
 export const topology = builtinTopology();
-export const options: JudgeOptions = {
+export const options: EvaluationOptions = {
   fall: 2,
   intervalMs: 2000,
   timeoutMs: 1500,
@@ -19,7 +19,7 @@ export const options: JudgeOptions = {
 };
 
 /** The answer of a node on which a shutdown would interrupt nothing but the services. */
-export const IDLE_NODE = { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } as const;
+export const IDLE_NODE = { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false } as const;
 
 export const inventoryOf = (nodes: number, services?: readonly string[]): Inventory => ({
   cluster: 'test',
@@ -43,8 +43,8 @@ const passing = (
   const { spec, node } = target;
   const role = learners.includes(node) ? 'learner' : leaders.includes(node) ? 'leader' : 'follower';
   const raft = leaders.length === 0 ? 'candidate' : role;
-  const answer = kindOf(spec).healthyAnswer(spec, { raft, size: clusterSize });
-  return { atMs, phases: { totalMs: 4 }, ok: true, answer };
+  const response = checkKindOf(spec).healthyResponse(spec, { raft, size: clusterSize });
+  return { atMs, phases: { totalMs: 4 }, ok: true, response };
 };
 
 const refused = (atMs: number): ProbeResult => ({
@@ -83,11 +83,11 @@ export type World = {
   ) => void;
   /** From the next look on, systemd counts one more. */
   readonly softReboot: () => void;
-  readonly link: (nowMs: number, node: NodeName, link: LinkState) => void;
+  readonly connection: (nowMs: number, node: NodeName, connection: SshState) => void;
   readonly subscribe: (listener: () => void) => () => void;
-  readonly judging: () => JudgeOptions;
+  readonly judging: () => EvaluationOptions;
   /** Sets the judge options from now on. */
-  readonly judgeBy: (judging: JudgeOptions) => void;
+  readonly judgeBy: (judging: EvaluationOptions) => void;
 };
 
 /** `clusterSize` is the size that Raft members report; by default it is the number of nodes in the inventory. */
@@ -101,12 +101,12 @@ export const createWorld = (
   let judging = options;
   let softReboots = 0;
   let facts = emptyFacts(targets, inventory.nodes, startMs);
-  let cluster = judge({ topology, inventory, facts, options, nowMs: startMs });
+  let cluster = evaluateCluster({ topology, inventory, facts, options, nowMs: startMs });
   let leaders: readonly NodeName[] = ['node01'];
   let learners: readonly NodeName[] = [];
   const take = (observations: readonly Observation[], nowMs: number): void => {
-    facts = observe(facts, observations);
-    cluster = judge({ topology, inventory, facts, options: judging, nowMs, previous: cluster });
+    facts = applyObservations(facts, observations);
+    cluster = evaluateCluster({ topology, inventory, facts, options: judging, nowMs, previous: cluster });
     for (const listener of listeners) listener();
   };
   return {
@@ -151,7 +151,7 @@ export const createWorld = (
     judgeBy: (next) => {
       judging = next;
     },
-    link: (nowMs, node, link) => take([{ kind: 'link', node, link }], nowMs),
+    connection: (nowMs, node, connection) => take([{ kind: 'connection', node, connection }], nowMs),
     subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -168,7 +168,7 @@ export const healthyWorld = (
 ): World => {
   const world = createWorld(inventory, nowMs - 4000, clusterSize);
   for (const node of inventory.nodes)
-    world.link(nowMs - 4000, node.name, { state: 'up', sinceMs: nowMs - 4000 });
+    world.connection(nowMs - 4000, node.name, { state: 'up', sinceMs: nowMs - 4000 });
   world.poll(nowMs - 2000, down);
   world.poll(nowMs, down);
   return world;

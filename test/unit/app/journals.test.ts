@@ -8,9 +8,9 @@ import type { Action } from '../../../src/model/action.ts';
 import { nodeByName } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
+import type { Collected } from '../../../src/observe/collect/collector.ts';
 import { COLLECTORS } from '../../../src/observe/poll/collectors.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
-import type { Collected } from '../../../src/observe/systemd/collector.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { runEffect } from '../../../src/state/effects.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { collectorOn } from '../../helpers/collector.ts';
@@ -58,7 +58,7 @@ const openConsole = () => {
           : { exitCode: 0, stderr: '', stdout: journal };
         return { ok: true, truncated: false, ...answer };
       },
-    }) as unknown as Link;
+    }) as unknown as SshConnection;
   const collect: App['collect'] = async (name, trigger, request = {}) => {
     const node = nodeByName(inventory, name)!;
     const collector = COLLECTORS.find(({ dueAt }) => dueAt?.includes(trigger));
@@ -71,7 +71,7 @@ const openConsole = () => {
     ({ topology, inventory, audit: { file: '/nonexistent/audit' } }) as ReturnType<App['config']>;
   const connect = (...nodes: readonly string[]): void => {
     const observations = nodes.flatMap((node): readonly Observation[] => [
-      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
       { kind: 'units', node, snapshot: { atMs: START, units: [], jobs: [] } as never },
     ]);
     store.dispatch({ kind: 'observed', observations, nowMs: START });
@@ -119,7 +119,8 @@ it('names a node that refuses once, and shows the others', async () => {
 it('reads the sudo logs when the events are opened, and while they are open after each change of a node', async () => {
   const { store, targets, askedSudo, sudoLog, connect, journals } = openConsole();
   sudoLog.push(sudoLine('alice', 'systemctl stop iam', START));
-  const shown = () => store.getState().manualActs.map(({ who, what }) => `${who}: ${what}`);
+  const shown = () =>
+    store.getState().manualActions.map(({ operator, description }) => `${operator}: ${description}`);
   let nowMs = START;
   const observe = (observations: readonly Observation[]): void => {
     nowMs += 2000;
@@ -133,7 +134,7 @@ it('reads the sudo logs when the events are opened, and while they are open afte
 
   const command = ['sudo', '-n', 'systemctl', 'restart', '--', 'novanet.service'];
   const plan = { verb: 'restart', target: { kind: 'node', node: 'node02' }, commands: [command] };
-  const action = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: START } as unknown as Action;
+  const action = { id: 'own', plan, phase: 'watching', message: '', startedAtMs: START } as unknown as Action;
   store.dispatch({ kind: 'action', action });
   sudoLog.unshift(sudoLine('bob', 'systemctl start iam', START + 1));
   sudoLog.unshift(sudoLine('carol', 'systemctl restart -- novanet.service', START + 2));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createLoadMeter } from '../../../src/app/own-load.ts';
+import { createLoadMeter } from '../../../src/app/load-meter.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 
 /** For `lostMs` of the time that passes, the process cannot run. `cpuMs` is the CPU time that it uses. */
@@ -9,7 +9,7 @@ const started = () => {
     ...systemClock,
     now: () => time.atMs,
     monotonic: () => time.atMs,
-    served: () => time.atMs - time.lostMs,
+    activeMs: () => time.atMs - time.lostMs,
   };
   const read = createLoadMeter(
     clock,

@@ -8,9 +8,9 @@ import { pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Plan } from '../../../src/model/action.ts';
+import type { CollectRequest } from '../../../src/observe/collect/collector.ts';
 import { createNodeCollector, type NodeCollector } from '../../../src/observe/poll/node-collector.ts';
 import { createPoller, type PollTask } from '../../../src/observe/poll/poller.ts';
-import type { CollectRequest } from '../../../src/observe/systemd/collector.ts';
 import {
   type Answers,
   fail,
@@ -69,20 +69,20 @@ it.each([
   const task = tasksOf(withCommand(interval), [], { probe }).find(({ id }) => id === 'iam@node01#own');
   for (const pace of seconds) {
     await task?.run(new AbortController().signal);
-    expect(task?.paceMs?.()).toBe(pace * 1000);
+    expect(task?.nextIntervalMs?.()).toBe(pace * 1000);
   }
 });
 
 it('lets a command rest during an action, unless its unit moves', async () => {
   let nowMs = 0;
   const polled: boolean[] = [];
-  const { all, pollNode, checkMoved } = pollingOf(withCommand('1h'), [true], {
+  const { all, pollNode, recheckChangedUnits } = pollingOf(withCommand('1h'), [true], {
     clock: { ...systemClock, monotonic: () => nowMs },
     pollNow: async (ids) => void polled.push(ids.includes('iam@node01#own')),
   });
   await all.find(({ id }) => id === 'iam@node01#own')?.run(new AbortController().signal);
   pollNode('node01');
-  checkMoved('node01', new Set(['iam.service']));
+  recheckChangedUnits('node01', new Set(['iam.service']));
   nowMs = 2000;
   pollNode('node01');
   expect(polled).toEqual([false, true, true]);
@@ -104,7 +104,7 @@ it.each([
   );
   for (const pace of paces) {
     await task?.run(new AbortController().signal);
-    expect(task?.paceMs?.()).toBe(pace);
+    expect(task?.nextIntervalMs?.()).toBe(pace);
   }
 });
 
@@ -114,7 +114,7 @@ it('marks an answer as routine only when it brings nothing new and is not awaite
   const looks = [true, true, true, false, true, true, true, true];
   const task = tasksOf([], looks, {
     observe: (_, isRoutine) => told.push(isRoutine),
-    isAwaited: () => isAwaited,
+    isActionWaiting: () => isAwaited,
   }).find(({ id }) => id === 'iam@node01#health');
   for (const [index] of looks.entries()) {
     isAwaited = index === looks.length - 1;
@@ -155,14 +155,14 @@ it('polls failing checks at once when systemd answers for the first time', async
   const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 } as const;
   const answer = async () => ran;
   const state = () => ({ state: 'up', sinceMs: 0 });
-  const link = { node: 'node02', state, run: answer, runLine: answer, spareChannels: () => 1 };
+  const connection = { node: 'node02', state, run: answer, runLine: answer, spareChannels: () => 1 };
   const { topology, inventory } = worldOf(3);
   const services = topology.services.filter(({ name }) => name === 'iam');
   const only = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
-  const asked = { node: inventory.nodes[1], link, topology: only, clock: systemClock };
+  const asked = { node: inventory.nodes[1], connection, topology: only, clock: systemClock };
   const task = tasksOf([], [], {
     cluster: () => cluster,
-    nodes: [createNodeCollector(asked as never, { also: [] })],
+    nodes: [createNodeCollector(asked as never, { optInCollectors: [] })],
     pollNow: async (ids) => void polled.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);
@@ -187,7 +187,7 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
     units: [],
     collectors,
     snapshot: look,
-    askMemory: look,
+    readMemoryUsage: look,
     confirm: async () => undefined,
     blindSpots: () => [],
   };
@@ -243,7 +243,7 @@ it('serves the callers of a collector with one run, for the plans that need it',
   const requests: CollectRequest[] = [];
   const ask = async (_: AbortSignal, request: CollectRequest) => {
     requests.push(request);
-    return { kind: 'view', data: { sudoActs: [] } };
+    return { kind: 'view', data: { sudoActions: [] } };
   };
   const collectors = [{ name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', ask }];
   const { all, collect } = pollingOf([], [], {
@@ -258,7 +258,7 @@ it('serves the callers of a collector with one run, for the plans that need it',
   const answers = ['start', 'stop', 'restart'].map((verb) =>
     collect('node02', 'plan', { plans: [{ verb } as Plan] }),
   );
-  expect(await Promise.all(answers)).toEqual([{ sudoActs: [] }, {}, { sudoActs: [] }]);
+  expect(await Promise.all(answers)).toEqual([{ sudoActions: [] }, {}, { sudoActions: [] }]);
   expect(requests).toEqual([{ plans: [{ verb: 'start' }, { verb: 'restart' }] }]);
 });
 

@@ -1,9 +1,9 @@
 /** Tests that an open confirmation follows the cluster, and that earlier keys do not confirm a changed plan. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
-import { reconsider } from '../../../src/app/reconsider.ts';
+import { replanWhileConfirming } from '../../../src/app/replan.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import type { LinkState } from '../../../src/model/observation.ts';
+import type { SshState } from '../../../src/model/observation.ts';
 import type { RolloutPlan } from '../../../src/model/rollout.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
@@ -15,9 +15,11 @@ import { waitFor } from '../../helpers/wait-for.ts';
 
 const REFUSED = { kind: 'refused', detail: 'Connection refused', remedy: 'check sshd' } as const;
 
-const link = (store: AppStore, next: LinkState): void => {
+const connection = (store: AppStore, next: SshState): void => {
   const { nowMs, inventory } = store.getState();
-  const observations = inventory.nodes.map(({ name: node }) => ({ kind: 'link', node, link: next }) as const);
+  const observations = inventory.nodes.map(
+    ({ name: node }) => ({ kind: 'connection', node, connection: next }) as const,
+  );
   store.dispatch({ kind: 'observed', observations, nowMs });
 };
 const refusalsIn = (store: AppStore): readonly string[] | undefined => {
@@ -35,23 +37,25 @@ it.each([
     const { topology, inventory, cluster, facts, options } = store.getState();
     return { topology, inventory, cluster, facts, options, sudo: true };
   };
-  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() }), systemClock));
-  link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  onTestFinished(
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planning() }), systemClock),
+  );
+  connection(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
   for (const key of [...way, 'r']) press(store, [key]);
   expect(refusalsIn(store)?.join()).toContain('Connection refused');
   press(store, ['y']);
 
   // A new reason replaces the old one.
-  link(store, { state: 'connecting', sinceMs: 0 });
-  link(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
+  connection(store, { state: 'connecting', sinceMs: 0 });
+  connection(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
   await waitFor(() => expect(refusalsIn(store)?.join()).toContain('timed out'));
 
-  link(store, { state: 'up', sinceMs: 0 });
+  connection(store, { state: 'up', sinceMs: 0 });
   await waitFor(() => expect(refusalsIn(store)).toEqual([]));
   expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
   expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
 
-  link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  connection(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
   await waitFor(() => expect(refusalsIn(store)?.join()).toContain('Connection refused'));
 });
 
@@ -62,14 +66,18 @@ it.each([
   const store = sampleStore('healthy');
   withPlanner(store);
   const planning = () => ({ cluster: store.getState().cluster, sudo: true });
-  onTestFinished(reconsider(store, (request) => planRequest({ ...request, ...planning() }), systemClock));
+  onTestFinished(
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planning() }), systemClock),
+  );
   for (const key of ['l', 'l', 'r']) press(store, [key]);
-  const { target, unit, typed } = askedPlan(store);
-  expect(typed).toBeUndefined();
+  const { target, unit, confirmationText } = askedPlan(store);
+  expect(confirmationText).toBeUndefined();
   if (isRead) store.dispatch({ kind: 'quiet' });
 
-  const answer = [{ unit, load: 'loaded', isActive: true, values: new Map([['FailureAction', ['reboot']]]) }];
-  const observations = [{ kind: 'unitSettings', node: target.node, answer } as const];
+  const response = [
+    { unit, load: 'loaded', isActive: true, values: new Map([['FailureAction', ['reboot']]]) },
+  ];
+  const observations = [{ kind: 'unitSettings', node: target.node, response } as const];
   store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   await waitFor(() => expect(askedPlan(store).risk).toEqual({ kind: 'hazard' }));
   const state = store.getState();
@@ -89,7 +97,11 @@ const confirming = () => {
     first,
     quiet: () => store.dispatch({ kind: 'quiet' }),
     replace: (change: Partial<RolloutPlan>) =>
-      store.dispatch({ kind: 'replanned', of: shown(), plan: { ...first, typed: undefined, ...change } }),
+      store.dispatch({
+        kind: 'replanned',
+        of: shown(),
+        plan: { ...first, confirmationText: undefined, ...change },
+      }),
     /** Presses the keys and then the key for yes. Returns whether a plan has run. */
     runsAfter: (...keys: readonly string[]): boolean => {
       for (const key of [...keys, 'ctrl-y']) press(store, [key]);
@@ -106,11 +118,11 @@ it('pauses after a slow plan, except for the first answers of the nodes', () => 
     nowMs += 100;
     return first;
   };
-  onTestFinished(reconsider(store, slowPlan, { after, served: () => nowMs }));
-  link(store, { state: 'up', sinceMs: 1 });
+  onTestFinished(replanWhileConfirming(store, slowPlan, { after, activeMs: () => nowMs }));
+  connection(store, { state: 'up', sinceMs: 1 });
   after.mock.lastCall?.[1]();
-  for (const sinceMs of [2, 3, 4]) link(store, { state: 'up', sinceMs });
-  for (const awaitsNodes of [true, false]) store.dispatch({ kind: 'plan-asked', awaitsNodes });
+  for (const sinceMs of [2, 3, 4]) connection(store, { state: 'up', sinceMs });
+  for (const awaitsNodes of [true, false]) store.dispatch({ kind: 'plan-verifying', awaitsNodes });
   expect(after.mock.calls.map(([ms]) => ms)).toEqual([0, 1000, 0]);
 });
 
@@ -123,18 +135,18 @@ it('needs no acknowledgement for a change before a yes was offered', () => {
 
 it('keeps the typed name and the yes when only a detail changes', () => {
   const { quiet, replace, runsAfter } = confirming();
-  replace({ typed: 'db' });
+  replace({ confirmationText: 'db' });
   quiet();
   expect(runsAfter('d')).toBe(false);
-  replace({ typed: 'db', expectedMs: 1 });
+  replace({ confirmationText: 'db', expectedMs: 1 });
   expect(runsAfter('b')).toBe(true);
 });
 
 it('accepts neither the name nor an early enter for a changed plan', () => {
   const { quiet, replace, runsAfter } = confirming();
-  replace({ typed: 'db' });
+  replace({ confirmationText: 'db' });
   quiet();
-  replace({ typed: 'db', gated: false });
+  replace({ confirmationText: 'db', gated: false });
   expect(runsAfter('enter')).toBe(false);
   quiet();
   expect([runsAfter('d', 'b'), runsAfter('enter'), runsAfter('d', 'b')]).toEqual([false, false, true]);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const FILE = '# /lib/systemd/system/iam.service\n[Service]\nExecStart=/bin/iam\n';
@@ -14,7 +14,9 @@ test.each([
   const linkTo = (node: string) => {
     const stdout = node === 'node02' ? odd : FILE;
     const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
-    return stdout === undefined ? undefined : ({ node, run, spareChannels: () => 1 } as unknown as Link);
+    return stdout === undefined
+      ? undefined
+      : ({ node, run, spareChannels: () => 1 } as unknown as SshConnection);
   };
   const request = { kind: 'unit-file', service: 'iam', node: undefined } as const;
   const lines = (await readPage(request, sampleStore('healthy').getState().cluster, linkTo)).map(
@@ -29,7 +31,7 @@ test.each(['unit-file', 'unit'] as const)('the page of the kind %s shows no pass
   const linkTo = (node: string) => {
     const stdout = `Environment=DB_PASSWORD=MARKER-${node}\nExecStart=/bin/iam --password MARKER5 -password MARKER6\n`;
     const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
-    return { node, run, spareChannels: () => 1 } as unknown as Link;
+    return { node, run, spareChannels: () => 1 } as unknown as SshConnection;
   };
   const request = { kind, service: 'iam', node: kind === 'unit' ? 'node01' : undefined };
   const lines = await readPage(request, sampleStore('healthy').getState().cluster, linkTo);

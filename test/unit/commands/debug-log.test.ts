@@ -57,7 +57,8 @@ describe('the debug log', () => {
       undefined,
       1000,
     );
-    const [old, now] = [join(directory, 'log.1'), join(directory, 'log')];
+    const old = join(directory, 'log.1');
+    const now = join(directory, 'log');
     for (const file of [old, now]) expect(statSync(file).size).toBeLessThanOrEqual(1000);
     expect(statSync(old).mode & 0o777).toBe(0o600);
     expect(lines(now).at(-1)).toMatchObject({ what: 'end' });

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { chooseJournals, narrowJournal } from '../../../src/commands/logs.ts';
+import { chooseJournals, journalQueryFromFlags } from '../../../src/commands/logs.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { orRefusal } from '../../helpers/refusal.ts';
@@ -69,13 +69,13 @@ describe('the question to a journal', () => {
   const twoHoursAgo = (nowMs: number): number => nowMs - 7_200_000;
 
   it('wants 100 lines, or all since a time', () => {
-    expect(narrowJournal({}, 0).ask(part, 0)).toMatchObject({ lines: 100, since: undefined });
-    expect(narrowJournal({ since: twoHoursAgo }, 0).lines).toBe(20_000);
-    expect(narrowJournal({ since: twoHoursAgo, lines: 0 }, 0).lines).toBe(0);
+    expect(journalQueryFromFlags({}, 0).queryFor(part, 0)).toMatchObject({ lines: 100, since: undefined });
+    expect(journalQueryFromFlags({ since: twoHoursAgo }, 0).lines).toBe(20_000);
+    expect(journalQueryFromFlags({ since: twoHoursAgo, lines: 0 }, 0).lines).toBe(0);
   });
 
   it('names the same moment as an age, however late it is asked', () => {
-    const { ask } = narrowJournal({ since: twoHoursAgo }, 1e12);
-    expect([ask(part, 1e12).since, ask(part, 1e12 + 4500).since]).toEqual(['-7200s', '-7205s']);
+    const { queryFor } = journalQueryFromFlags({ since: twoHoursAgo }, 1e12);
+    expect([queryFor(part, 1e12).since, queryFor(part, 1e12 + 4500).since]).toEqual(['-7200s', '-7205s']);
   });
 });

@@ -6,8 +6,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import type { Config } from '../../../src/config/types.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 import type { ClusterNode } from '../../../src/model/inventory.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
 
 type Files = Readonly<Record<string, string>>;
 type Taken = { title: string; path: string; files: Files; routes: Record<string, string | null> };

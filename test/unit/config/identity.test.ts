@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { maintenanceIn } from '../../../src/act/audit/maintenance.ts';
-import { identityIn, isOfCluster } from '../../../src/act/audit/model.ts';
+import { maintenanceIn } from '../../../src/act/audit/maintenance-windows.ts';
 import { readAudit } from '../../../src/act/audit/read.ts';
-import { keepIdentity } from '../../../src/config/identity.ts';
+import { identityIn, isOfCluster } from '../../../src/act/audit/records.ts';
+import { saveClusterIdentity } from '../../../src/config/identity.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import type { Config } from '../../../src/config/types.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 
 /** An account, which stores something of each cluster that it loads. */
 const operator = () => {
@@ -22,7 +22,7 @@ const operator = () => {
     writeFileSync(file, JSON.stringify({ ssh: { config: 'ssh_config' }, ...settings }));
     const loaded = loadConfig({ env: {}, cwd: home, home, file, ...flags });
     if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
-    keepIdentity(loaded.config);
+    saveClusterIdentity(loaded.config);
     return loaded.config;
   };
 };
@@ -96,12 +96,14 @@ it('keeps clusters without names apart if CanonicalDomains leads to different ma
   const load = operator();
   const within = (domain: string) =>
     load({ nodes }, `CanonicalizeHostname yes\nCanonicalDomains ${domain}\n`);
-  const [staging, production] = [within('staging.test'), within('production.test')];
+  const staging = within('staging.test');
+  const production = within('production.test');
   expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
 });
 
 it('shares work between operators with their own accounts, files and pasts', () => {
-  const [alice, bob] = [operator(), operator()];
+  const alice = operator();
+  const bob = operator();
   alice({ nodes: ['web', 'db'] }, behind('a', 'alice'));
   const hers = alice({ nodes }, behind('a', 'alice'));
   const his = bob({ nodes, cluster: 'shop' }, behind('a', 'bob'));
@@ -136,6 +138,7 @@ it('keeps two clusters apart after one look at both together', () => {
 
 it('shares work between operators whose ProxyCommand has their own account and key', () => {
   const through = (user: string) => `Host *\n ProxyCommand ssh -i /home/${user}/key -W %h:%p ${user}@gate\n`;
-  const [hers, his] = [operator()({ nodes }, through('alice')), operator()({ nodes }, through('bob'))];
+  const hers = operator()({ nodes }, through('alice'));
+  const his = operator()({ nodes }, through('bob'));
   expect(maintenanceIn(maintenanceOnNode('db', hers), his)).toHaveLength(1);
 });

@@ -8,12 +8,12 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { judgeOptionsOf } from '../../../src/config/judge-options.ts';
+import { evaluationOptionsOf } from '../../../src/config/evaluation-options.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import type { Config } from '../../../src/config/types.ts';
-import { formatProblems, type Problem } from '../../../src/model/problem.ts';
+import { formatProblems, type Problem } from '../../../src/model/config-problem.ts';
 import { cases } from '../../helpers/cases.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
@@ -75,7 +75,7 @@ describe('the thresholds for warnings', () => {
     const own = config('nodes: [a]\nservices: { flashdns: { slow: 50ms } }');
     expect(slowOf(own, 'flashdns')).toEqual([50, 50]);
     expect(slowOf(own, 'iam')).toEqual(slowOf(plain, 'iam'));
-    expect(judgeOptionsOf(plain).certificateWarnMs).toBe(14 * 86_400_000);
+    expect(evaluationOptionsOf(plain).certificateWarnMs).toBe(14 * 86_400_000);
   });
 
   it.each([
@@ -239,7 +239,7 @@ describe('the documentation', () => {
         user: 'ops',
         options: ['ServerAliveInterval=5'],
         sudo: true,
-        sudoAsks: false,
+        sudoNeedsPassword: false,
         follow: true,
         checkRights: true,
         connectTimeoutMs: 5000,

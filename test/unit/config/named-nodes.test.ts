@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 
 /** Each node as `name address ssh tags`, or the problems. */
 const load = (flags: Partial<LoadOptions>, files: Readonly<Record<string, string>> = {}) => {

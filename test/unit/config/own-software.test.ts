@@ -6,19 +6,19 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
-import { knownSoftware, learnSoftware } from '../../../src/config/topology/known.ts';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
+import { knownSoftware, loadCustomSoftware } from '../../../src/config/topology/known-software.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { configurationText } from '../../../src/discovery/write-files.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { configurationText } from '../../../src/discovery/render-yaml.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 import { shop } from '../discovery/shop.ts';
 
 let top = '';
 beforeEach(() => {
   top = mkdtempSync(join(tmpdir(), 'plasmatop-own-'));
   return () => {
-    learnSoftware([]);
+    loadCustomSoftware([]);
     rmSync(top, { recursive: true });
   };
 });
@@ -132,7 +132,7 @@ describe('a configuration for found services', () => {
 
   it('keeps the settings of each node when it is written anew', () => {
     write('plasmatop.yaml', 'nodes: [{ name: node01, ssh: ops@gate, tags: [r1], services: [iam] }]');
-    const [first] = parse(configurationText(found(), 'topology.yaml', load({}).writtenNodes)).nodes;
+    const [first] = parse(configurationText(found(), 'topology.yaml', load({}).configuredNodeEntries)).nodes;
     expect(first).toMatchObject({
       ssh: 'ops@gate',
       tags: ['r1'],
@@ -163,7 +163,7 @@ describe('what users do', () => {
   const named = (from: string) => load({ nodes: 'a', file: write('mine.yaml', text(from)) });
 
   it('is asked from a node of the cluster', () => {
-    expect(named('from: a,').topology.doors).toMatchObject([{ title: 'Orders', from: 'a' }]);
+    expect(named('from: a,').topology.entryPoints).toMatchObject([{ title: 'Orders', from: 'a' }]);
     expect(() => named('')).toThrow('does not say where the check runs');
     expect(() => named('from: b,')).toThrow('there is no node b');
   });

@@ -10,7 +10,7 @@ import { fileSchemas } from '../../../scripts/file-schemas.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Config } from '../../../src/config/types.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 
 const docs = (name: string): string =>
   readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');

@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { recordTrust } from '../../../src/config/trust.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 const client = await (await createTestCa()).issue();

@@ -37,5 +37,5 @@ export const stateOf = (world: World, node: string, unit: string): string => {
 export const bodyOf = (world: World, node: string, service: string): Record<string, unknown> => {
   const spec = topology.services.find((each) => each.name === service)?.checks[0];
   if (spec === undefined) throw new Error(`no check of ${service}`);
-  return JSON.parse(world.answer(node, service, spec).body) as Record<string, unknown>;
+  return JSON.parse(world.response(node, service, spec).body) as Record<string, unknown>;
 };

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
-import { parseSnapshot } from '../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot } from '../../../src/observe/systemd/snapshot.ts';
 import { instanceIn, judged, looked, rounds, worldOf } from './world.ts';
 
 const answer = readFileSync(
@@ -51,5 +51,5 @@ it.each([
   ['remains', /^remove RemainAfterExit=yes/u],
   ['killed', /^restart fiberlb/u],
 ])('has a step for %s', (name, words) => {
-  expect(nextSteps(judged(worldWith(name)))[0]?.words).toMatch(words);
+  expect(nextSteps(judged(worldWith(name)))[0]?.message).toMatch(words);
 });

@@ -4,10 +4,10 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { emptyFacts } from '../../../src/facts/fold-facts.ts';
 import type { CheckTarget, Inventory } from '../../../src/model/inventory.ts';
 import type {
-  LinkState,
   Observation,
   ProbeFailureKind,
   SshFailureKind,
+  SshState,
   UnitFacts,
 } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
@@ -141,13 +141,13 @@ const units: fc.Arbitrary<Partial<UnitFacts>> = fc.record(
   { requiredKeys: ['active', 'sub', 'load', 'result'] },
 );
 
-const failed = (kind: SshFailureKind): LinkState => ({
+const failed = (kind: SshFailureKind): SshState => ({
   state: 'failed',
   sinceMs: START,
   failure: { kind, detail: kind, remedy: '' },
 });
 
-const links: fc.Arbitrary<LinkState> = fc.constantFrom<LinkState>(
+const connections: fc.Arbitrary<SshState> = fc.constantFrom<SshState>(
   { state: 'none' },
   { state: 'connecting', sinceMs: START },
   { state: 'up', sinceMs: START },
@@ -189,8 +189,10 @@ const batchAt = (
   });
   const linked = world.inventory.nodes.map((node) =>
     fc
-      .option(links, { nil: undefined, freq: 2 })
-      .map((link): Observation[] => (link === undefined ? [] : [{ kind: 'link', node: node.name, link }])),
+      .option(connections, { nil: undefined, freq: 2 })
+      .map((connection): Observation[] =>
+        connection === undefined ? [] : [{ kind: 'connection', node: node.name, connection }],
+      ),
   );
   return fc
     .tuple(fc.tuple(...linked), fc.tuple(...probes), fc.tuple(...polls))
@@ -209,7 +211,7 @@ const darkened = (
         const node = one.check.slice(one.check.indexOf('@') + 1, one.check.indexOf('#'));
         return [unreachable.has(node) ? { ...one, result: fail(atMs, 'timeout') } : one];
       }
-      case 'link':
+      case 'connection':
       case 'feed':
         return [one];
       default:

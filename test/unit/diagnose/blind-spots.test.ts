@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shippedSoftware } from '../../../src/config/topology/known.ts';
+import { shippedSoftware } from '../../../src/config/topology/known-software.ts';
 import { blindSpotSentence, blindSpotsOn } from '../../../src/diagnose/blind-spots.ts';
 import { type BlindSpot, splitRemedyText } from '../../../src/model/blind-spot.ts';
 import { topologyOf } from './shop.ts';
@@ -17,7 +17,7 @@ const clusterWith = (spots: Readonly<Record<string, readonly BlindSpot[]>>, unan
   return {
     facts: {
       blindSpots: new Map(Object.entries(spots)),
-      links: new Map(names.map((name) => [name, { state: 'up', sinceMs: 0 } as const])),
+      connections: new Map(names.map((name) => [name, { state: 'up', sinceMs: 0 } as const])),
     },
     topology: topologyOf(
       `{ name: c, services: [{ name: db, title: MariaDB, unit: db.service, unanswered: [${unanswered}], unseen: [its lag] }] }`,
@@ -29,16 +29,16 @@ const clusterWith = (spots: Readonly<Record<string, readonly BlindSpot[]>>, unan
 it('gives each subject its own remedy, even if the reasons are the same', () => {
   const node01 = [spot('a.log'), spot('the journal', 'no permission', 'join the group'), spot('b.log')];
   expect(blindSpotsOn(clusterWith({ node01 }), 'node01')).toEqual([
-    { words: 'a.log, b.log: no permission', remedy: 'allow it' },
-    { words: 'the journal: no permission', remedy: 'join the group' },
+    { message: 'a.log, b.log: no permission', remedy: 'allow it' },
+    { message: 'the journal: no permission', remedy: 'join the group' },
   ]);
 });
 
 it('lists a check that cannot run on the nodes of its service only', () => {
   const cluster = clusterWith({}, '"it cannot log in. Remedy: create a user", "its role is unknown"');
   expect(blindSpotsOn(cluster, 'node01')).toEqual([
-    { words: 'MariaDB: it cannot log in', remedy: 'create a user' },
-    { words: 'MariaDB: its role is unknown', remedy: expect.stringContaining('add a check') },
+    { message: 'MariaDB: it cannot log in', remedy: 'create a user' },
+    { message: 'MariaDB: its role is unknown', remedy: expect.stringContaining('add a check') },
   ]);
   expect([blindSpotsOn(cluster, 'node02'), blindSpotSentence(cluster, 'changes')]).toEqual([[], undefined]);
 });

@@ -71,7 +71,7 @@ const watched = (
   const usual: States = { api: UP, balancer: UP, db: UP, migrate: DONE, 'db-join': DONE };
   const units = Object.entries({ ...usual, ...states }).map(([name, facts]) => unit(name, facts));
   const connected = seen(before, [
-    { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: before.nowMs } },
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: before.nowMs } },
   ]);
   return [1, 2, 3].reduce((world) => round(looked(world, 'node01', units), answers), connected);
 };
@@ -88,7 +88,7 @@ describe('a load balancer without backends', () => {
 
   it('waits while other units start for the first time', () => {
     const world = watched(BOOTING, withoutApi);
-    expect(instanceIn(world, 'balancer@node01')).toMatchObject({ verdict: 'starting', word: 'waiting' });
+    expect(instanceIn(world, 'balancer@node01')).toMatchObject({ verdict: 'starting', label: 'waiting' });
     expect(judged(world).headline.verdict).toBe('starting');
   });
 
@@ -196,7 +196,7 @@ describe('a step that keeps running', () => {
     const world = watched({ migrate: runningFor(70_000), api: QUEUED }, withoutApi);
     expect(causesIn(world)).toEqual(['late-step: migrate on node01']);
     expect(judged(world).headline.verdict).toBe('late');
-    expect(rerunOf(world)).toMatchObject({ refusals: [], typed: 'migrate' });
+    expect(rerunOf(world)).toMatchObject({ refusals: [], confirmationText: 'migrate' });
     expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
   });
 
@@ -250,7 +250,7 @@ it('gives the time of a step that is inactive after its only run, and does not c
   const ran = { type: 'oneshot', ...IDLE, exitHow: 1, exitCode: 0 };
   const world = watched({ migrate: { ...ran, inactiveExitMs: 885_000, inactiveEnterMs: 889_000 } });
   const entries = bootProgress(judged(world)).nodes[0]?.entries;
-  expect(entries?.find(({ name }) => name === 'migrate')?.words).toBe('took 0:04');
+  expect(entries?.find(({ name }) => name === 'migrate')?.message).toBe('took 0:04');
 });
 
 describe('a service that is stopped while a step runs', () => {
@@ -279,7 +279,9 @@ describe('before any service has been discovered', () => {
     services: [],
     firstBoot: { ...topology.firstBoot, steps: [] },
   });
-  const empty = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: world.nowMs } }]);
+  const empty = seen(world, [
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: world.nowMs } },
+  ]);
 
   it('does not claim that users are unaffected', () => {
     expect(hasNoUserImpact(judged(looked(empty, 'node01', [])))).toBe(false);

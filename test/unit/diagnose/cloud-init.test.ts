@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
-import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 import { failed } from '../../helpers/worker-pool.ts';
 import { shop } from '../discovery/shop.ts';
@@ -38,7 +38,7 @@ const failedBoot = () => {
       });
       return { ...one, units: [...one.units, ...added], running: new Set<string>() };
     });
-  const { topology } = describe({ nodes, draft: draftOf(nodes), checks: new Map(), silent: [] });
+  const { topology } = toDiscoveredTopology({ nodes, draft: draftOf(nodes), checks: new Map(), silent: [] });
   const units = topology.services.map(({ unit: name }) =>
     unit(name, name in TYPES ? { ...failed, type: TYPES[name], invocation: name } : {}),
   );
@@ -46,9 +46,9 @@ const failedBoot = () => {
   const lines = LOG.map(
     (text): LogLine => ({ unit: MAIN, atMs: world.nowMs, priority: 6, from: 'unit', text, invocation: MAIN }),
   );
-  const links = new Map([[node, { state: 'up', sinceMs: world.nowMs } as const]]);
+  const connections = new Map([[node, { state: 'up', sinceMs: world.nowMs } as const]]);
   const logged = seen(world, [{ kind: 'log', node, lines, dropped: 0 }]);
-  return judged(rounds({ ...logged, facts: { ...logged.facts, links } }, 2));
+  return judged(rounds({ ...logged, facts: { ...logged.facts, connections } }, 2));
 };
 
 it('has one cause that quotes the error, and one step that is left to the operator', () => {
@@ -56,8 +56,8 @@ it('has one cause that quotes the error, and one step that is left to the operat
   expect(cluster.causes).toMatchObject([
     { services: ['cloud-init-main'], log: expect.stringContaining('token has expired') },
   ]);
-  expect(plannedSteps(cluster).map(({ action, words }) => ({ action, words }))).toEqual([
-    { action: undefined, words: expect.stringContaining('cloud-init status --long') },
+  expect(plannedSteps(cluster).map(({ action, message }) => ({ action, message }))).toEqual([
+    { action: undefined, message: expect.stringContaining('cloud-init status --long') },
   ]);
 });
 

@@ -7,11 +7,11 @@ import { checkSchema } from '../../../src/config/topology/schema.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { isHttp } from '../../../src/model/checks/kinds.ts';
 import { userUnit } from '../../../src/model/topology/service-units.ts';
-import { DOOR, type Door, type Topology } from '../../../src/model/topology.ts';
+import { ENTRY_POINT_SERVICE, type EntryPoint, type Topology } from '../../../src/model/topology.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
 import { probeResult } from '../../../src/observe/checks/failure.ts';
-import { refusal } from '../../../src/observe/checks/handshake.ts';
-import { readReply } from '../../../src/observe/checks/http-answer.ts';
+import { refusalOutcome } from '../../../src/observe/checks/handshake.ts';
+import { readReply } from '../../../src/observe/checks/http-response.ts';
 import { known } from '../../helpers/known.ts';
 import { DOWN_ON, LOST_QUORUM, pattern } from '../../helpers/screen-text.ts';
 import { firstOf, topologyOf } from './shop.ts';
@@ -45,7 +45,7 @@ const says =
 const told = (topology: Topology, ...answers: Answers[]) => {
   const cluster = judged(rounds(worldOf(2, undefined, topology), 12, firstOf(...answers)));
   const { verdict, sentence, users } = cluster.headline;
-  return { verdict, sentence, users, steps: nextSteps(cluster).map(({ words }) => words) };
+  return { verdict, sentence, users, steps: nextSteps(cluster).map(({ message }) => message) };
 };
 
 describe('a balancer', () => {
@@ -117,9 +117,9 @@ describe('a paused Patroni', () => {
 it.each([
   [true, 'down'],
   [false, 'degraded'],
-])('PostgreSQL refuses all clients, not only us: %s', (isForAll, verdict) => {
+])('PostgreSQL refuses all clients, not only us: %s', (affectsAllClients, verdict) => {
   const refuses: Answers = (_, atMs) =>
-    probeResult({ atMs, phases: { totalMs: 1 } }, refusal({ text: 'no', isForAll }));
+    probeResult({ atMs, phases: { totalMs: 1 } }, refusalOutcome({ text: 'no', affectsAllClients }));
   expect(told(software('postgresql', 0), refuses).verdict).toBe(verdict);
 });
 
@@ -132,16 +132,16 @@ it("quotes the error of a user's command, and not the hint below it", () => {
 });
 
 describe('a door', () => {
-  const door = (title: string, id: string, more?: Partial<Door>): Door => ({
+  const door = (title: string, id: string, more?: Partial<EntryPoint>): EntryPoint => ({
     title,
     check: { id, kind: 'tcp', host: id, port: 80 },
     ...more,
   });
-  const site = (...doors: Door[]): Topology => ({ ...software('nginx', 0), doors });
+  const site = (...entryPoints: EntryPoint[]): Topology => ({ ...software('nginx', 0), entryPoints });
   const closed =
     (kind: 'refused' | 'unasked' = 'refused'): Answers =>
     ({ service, host }, atMs) =>
-      service === DOOR && host === 'a' ? fail(atMs, kind) : undefined;
+      service === ENTRY_POINT_SERVICE && host === 'a' ? fail(atMs, kind) : undefined;
   const orders = door('Orders', 'a');
   const lost = silentOn('nginx@node01', 'nginx@node02');
 
@@ -166,9 +166,10 @@ describe('a door', () => {
       ...topologyOf(
         '{name: x, services: [{name: etcd, unit: etcd.service, quorum: {}, checks: [{id: port, kind: tcp, port: 1}]}]}',
       ),
-      doors: [orders],
+      entryPoints: [orders],
     };
-    let [world, state] = [rounds(worldOf(3, undefined, etcd), 3), NO_ALERTS];
+    let world = rounds(worldOf(3, undefined, etcd), 3);
+    let state = NO_ALERTS;
     const sentences = [];
     for (let round = 0; round < 80; round += 1) {
       world = rounds(world, 1, silentOn('etcd@node01', ...(round < 50 ? [] : ['etcd@node02'])));
@@ -181,14 +182,14 @@ describe('a door', () => {
 
   it("lets the log of another account's unit be heard, but not the echo of a port's check", () => {
     const search = userUnit('search.service');
-    const doors = [door('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search })];
-    const world = rounds(worldOf(2, undefined, { ...software('postgresql', 1), doors }), 3);
+    const entryPoints = [door('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search })];
+    const world = rounds(worldOf(2, undefined, { ...software('postgresql', 1), entryPoints }), 3);
     const sentenceAfter = (unit: string, text: string) => {
       const errors = [{ unit, text, priority: 3, sinceMs: world.nowMs, perMinute: 6, isNew: true }];
       return judged(
         seen(world, [
-          { kind: 'link', node: 'node02', link: { state: 'up', sinceMs: 0 } },
-          { kind: 'logErrors', node: 'node02', answer: { errors } },
+          { kind: 'connection', node: 'node02', connection: { state: 'up', sinceMs: 0 } },
+          { kind: 'logErrors', node: 'node02', response: { errors } },
         ]),
       ).headline.sentence;
     };

@@ -7,7 +7,7 @@ import type { Cluster } from '../../../src/model/cluster.ts';
 import type { CheckTarget, ClusterNode } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
-import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { run } from '../demo/shells.ts';
 import { worldOf as simulationOf } from '../demo/worlds.ts';
@@ -17,7 +17,7 @@ const probed = (simulation: Simulation, target: CheckTarget, atMs: number): Prob
   const { node, service, spec } = target;
   if (simulation.endpoint(node, service).kind !== 'open') return fail(atMs, 'refused');
   if (spec.kind !== 'https' || !spec.json) return pass(target, atMs);
-  const { status, body } = simulation.answer(node, service, spec);
+  const { status, body } = simulation.response(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
   return spec.status.includes(status) ? pass(target, atMs, json) : sick(atMs, json, status);
 };
@@ -26,13 +26,13 @@ const looked = (simulation: Simulation, node: ClusterNode, atMs: number): Observ
   const { name } = node;
   if (simulation.node(name)?.power !== 'up') {
     const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
-    return [{ kind: 'link', node: name, link: { state: 'failed', sinceMs: atMs, failure } }];
+    return [{ kind: 'connection', node: name, connection: { state: 'failed', sinceMs: atMs, failure } }];
   }
   const units = watchedUnits(simulation.topology, node);
   const parsed = parseSnapshot(run(simulation, name, snapshotCommand(units)).out, units, atMs);
   if (!parsed.ok) throw new Error(parsed.detail);
   return [
-    { kind: 'link', node: name, link: { state: 'up', sinceMs: atMs } },
+    { kind: 'connection', node: name, connection: { state: 'up', sinceMs: atMs } },
     { kind: 'units', node: name, snapshot: parsed.snapshot },
   ];
 };
@@ -109,7 +109,7 @@ test('a first boot shows nothing as down, blocked or degraded, and the headline 
           degraded: 0,
         });
         expect(['ok', 'starting', 'late', 'unknown'], reported).toContain(state.verdict);
-        for (const { quorum } of state.services.values()) expect(quorum?.standing, reported).not.toBe('lost');
+        for (const { quorum } of state.services.values()) expect(quorum?.status, reported).not.toBe('lost');
         if (state.verdict !== 'starting') continue;
         startings += 1;
         expect(headline.sentence).toMatch(/starting.* \d+ of \d+ instances ready\.$|may be booting/u);

@@ -153,7 +153,7 @@ describe('a full disk below a program that goes on running', () => {
     );
     const cluster = judged(world);
     expect(cluster.headline.sentence).toBe(degradedSentence('IAM', 'node02', '/var/lib/iam is full'));
-    expect(nextSteps(cluster).map(({ words }) => words)).toEqual(['free space on /var/lib/iam: node02']);
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual(['free space on /var/lib/iam: node02']);
   });
 
   const filled = (mount: string, answers?: Answers, more: Partial<FileSystem> = { freeKib: 0 }) => {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import { judgeCapabilities } from '../../../src/diagnose/impact/capabilities.ts';
+import { evaluateCapabilities } from '../../../src/diagnose/impact/capabilities.ts';
 import type {
   CapabilityState,
   CapabilityStatus,
@@ -41,7 +41,7 @@ const touched = (state: Cluster): Readonly<Record<string, readonly [CapabilitySt
         capability.id,
         [
           capability.state,
-          capability.causes.map(({ service, words }) => `${service}: ${words}`).join('; '),
+          capability.causes.map(({ service, message }) => `${service}: ${message}`).join('; '),
         ] as const,
       ]),
   );
@@ -236,7 +236,7 @@ describe('a service without a quorum', () => {
             phases: { totalMs: 2 },
             ok: false,
             failure: { kind: 'status', detail: 'SERVFAIL' },
-            answer: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] },
+            response: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] },
           }
         : undefined;
     const state = having(servfail);
@@ -328,7 +328,7 @@ describe('a capability', () => {
   test('is unknown while no node answers', () => {
     const state = having(unreachable('node01', 'node02', 'node03'));
     expect(new Set(state.capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
-    expect(state.capabilities[0]?.causes[0]?.words).toBe('no node answers');
+    expect(state.capabilities[0]?.causes[0]?.message).toBe('no node answers');
   });
 
   test('is unknown before the first poll', () => {
@@ -369,7 +369,7 @@ describe('the capabilities for any verdicts', () => {
       expected: members.length,
       needed,
       votes,
-      standing: votes >= needed ? 'held' : votes + maybe >= needed ? 'unknown' : 'lost',
+      status: votes >= needed ? 'held' : votes + maybe >= needed ? 'unknown' : 'lost',
       faults: [],
     };
   };
@@ -388,7 +388,7 @@ describe('the capabilities for any verdicts', () => {
           service: service.name,
           node,
           verdict,
-          word: '',
+          label: '',
           reason: verdict === 'ok' ? undefined : { kind: 'note', text: verdict },
           sinceMs: 0,
           stale: false,
@@ -425,13 +425,13 @@ describe('the capabilities for any verdicts', () => {
     let better = 0;
     fc.assert(
       fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
-        const before = judgeCapabilities(stateOf(verdicts));
+        const before = evaluateCapabilities(stateOf(verdicts));
         const at = service % verdicts.length;
         const on = node % (verdicts[at]?.length ?? 1);
         const healed = verdicts.map((row, index) =>
           index === at ? row.map((one, place) => (place === on ? 'ok' : one)) : row,
         );
-        const then = judgeCapabilities(stateOf(healed));
+        const then = evaluateCapabilities(stateOf(healed));
         // Without any data, the state before cannot be compared.
         if (before.every((one) => one.state === 'unknown')) return;
         then.forEach((one, index) => {
@@ -449,11 +449,11 @@ describe('the capabilities for any verdicts', () => {
     fc.assert(
       fc.property(verdictsFor, (verdicts) => {
         const state = stateOf(verdicts);
-        for (const { id, state: standing, because, causes } of judgeCapabilities(state)) {
+        for (const { id, state: standing, because, causes } of evaluateCapabilities(state)) {
           seen.add(standing);
           expect(causes.map((cause) => cause.service)).toEqual(because);
           expect(because.length > 0).toBe(standing !== 'works');
-          for (const cause of causes) expect(cause.words).not.toBe('');
+          for (const cause of causes) expect(cause.message).not.toBe('');
           const rows = topology.services
             .filter((service) => because.includes(service.name))
             .flatMap((service) => service.impact.filter((row) => row.capabilities.includes(id)));
@@ -463,7 +463,7 @@ describe('the capabilities for any verdicts', () => {
             const members = [...state.instances.values()].filter((one) => one.service === name);
             expect(members.some((one) => one.verdict === 'ok')).toBe(true);
             expect(members.some((one) => one.verdict !== 'ok')).toBe(true);
-            expect(['held', undefined]).toContain(state.services.get(name)?.quorum?.standing);
+            expect(['held', undefined]).toContain(state.services.get(name)?.quorum?.status);
           }
         }
       }),

@@ -39,13 +39,15 @@ it.each([
   const world = looked(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
   const atMs = world.nowMs;
   const failures = [
-    { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, standing: 'new' } as const,
+    { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, novelty: 'new' } as const,
   ];
-  const answer = [{ unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] }];
+  const response = [
+    { unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] },
+  ];
   const { findings } = judged(
     seen(world, [
-      { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: atMs } },
-      { kind: 'traffic', node: 'node01', answer },
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: atMs } },
+      { kind: 'traffic', node: 'node01', response },
     ]),
   );
   expect(findings.find((one) => one.kind === 'failing-requests')?.causedBy).toHaveLength(count);

@@ -17,7 +17,7 @@ const FAILURE = {
   count: 20,
   sinceMs: START - 1000,
   lastMs: START,
-  standing: 'new',
+  novelty: 'new',
 } as const;
 
 const error = (name: string, text: string, more: Partial<RepeatingError> = {}): RepeatingError => ({
@@ -34,9 +34,9 @@ const judgedWith = (errors: readonly RepeatingError[], failures = [FAILURE]) => 
   const traffic = { unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0.1, workingPaths: [] };
   return judged(
     seen(world, [
-      { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } },
-      { kind: 'traffic', node: 'node01', answer: [{ ...traffic, failures }] },
-      { kind: 'logErrors', node: 'node01', answer: { errors } },
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+      { kind: 'traffic', node: 'node01', response: [{ ...traffic, failures }] },
+      { kind: 'logErrors', node: 'node01', response: { errors } },
     ]),
   );
 };
@@ -87,8 +87,8 @@ test('a line that is no error is not quoted for a fault of unknown age', () => {
   const errors = [error('flaredb', 'received request', ordinary), error('chainfire', 'ERROR: no lease')];
   const cluster = judged(
     seen(world, [
-      { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } },
-      { kind: 'logErrors', node: 'node01', answer: { errors } },
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+      { kind: 'logErrors', node: 'node01', response: { errors } },
     ]),
   );
   const quotes = headlineClues(cluster).filter(({ label }) => label === 'log');

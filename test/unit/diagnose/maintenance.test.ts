@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { maintenanceIn, maintenanceObservations } from '../../../src/act/audit/maintenance.ts';
+import { maintenanceIn, maintenanceObservations } from '../../../src/act/audit/maintenance-windows.ts';
 import { readAudit } from '../../../src/act/audit/read.ts';
 import { auditLine } from '../../../src/act/audit-file/audit.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
-import { writeMaintenance } from '../../../src/app/maintenance.ts';
+import { writeMaintenance } from '../../../src/app/write-maintenance.ts';
 import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
-import { statusText } from '../../../src/commands/status/output.ts';
+import { statusText } from '../../../src/commands/status/text.ts';
 import type { ActionTarget } from '../../../src/model/action.ts';
-import { maintenanceScope } from '../../../src/model/maintenance.ts';
 import type { MaintenanceRequest } from '../../../src/model/maintenance-schema.ts';
+import { maintenanceScope } from '../../../src/model/maintenance-windows.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { mount } from '../../helpers/mount.tsx';
@@ -27,7 +27,7 @@ const FAILED = {
 } as const;
 
 const LINKS = ['node02', 'node03'].map(
-  (node) => ({ kind: 'link', node, link: { state: 'up', sinceMs: START } }) as const,
+  (node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } }) as const,
 );
 
 type Place = Pick<World, 'topology' | 'inventory' | 'nowMs'>;
@@ -39,7 +39,7 @@ const linesOf = async (
 ) => {
   const lines: string[] = [];
   await writeMaintenance(request, {
-    gate: { readOnly },
+    policy: { readOnly },
     cluster,
     nowMs,
     audit: {

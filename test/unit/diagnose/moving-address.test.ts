@@ -20,7 +20,7 @@ const printing =
   (outputs: readonly string[]): Answers =>
   (target, atMs) => {
     if (target.spec.kind !== 'command') return undefined;
-    const { answer, failure } = readCommand(
+    const { response, failure } = readCommand(
       target.spec,
       0,
       outputs[Number(target.node.at(-1)) - 1] ?? '',
@@ -28,8 +28,8 @@ const printing =
     );
     const { phases } = pass(target, atMs);
     return failure
-      ? { atMs, phases, ok: false, failure, ...(answer && { answer }) }
-      : { atMs, phases, ok: true, answer };
+      ? { atMs, phases, ok: false, failure, ...(response && { response }) }
+      : { atMs, phases, ok: true, response };
   };
 
 const after = (outputs: readonly string[]): World => {

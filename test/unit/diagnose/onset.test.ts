@@ -20,5 +20,5 @@ services:
   const lastGoodMs = world.nowMs;
   world = seen(world, [{ kind: 'probe', check: main.id, result: pass(main, lastGoodMs) }]);
   world = rounds(world, 3, ({ node }, atMs) => (node === main.node ? fail(atMs, 'status') : undefined));
-  expect(judged(world).findings[0]?.changed).toEqual({ fromMs: lastGoodMs, toMs: lastGoodMs + 2000 });
+  expect(judged(world).findings[0]?.changeInterval).toEqual({ fromMs: lastGoodMs, toMs: lastGoodMs + 2000 });
 });

@@ -45,7 +45,7 @@ const told = async (unit: string, members: readonly Member[]) => {
     }),
   );
   const { verdict, sentence, users } = cluster.headline;
-  return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ words }) => words)];
+  return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ message }) => message)];
 };
 
 const full = { health: 'etcd-full-health' };

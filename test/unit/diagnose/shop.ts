@@ -1,7 +1,7 @@
 /** A cluster in which systemd does not know who needs whom: a web shop on distribution packages. */
 
 import { loadTopology } from '../../../src/config/topology/load.ts';
-import { formatProblems } from '../../../src/model/problem.ts';
+import { formatProblems } from '../../../src/model/config-problem.ts';
 import type { Topology } from '../../../src/model/topology.ts';
 import { type Answers, fail, pass, sick } from './world.ts';
 

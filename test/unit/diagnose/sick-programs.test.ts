@@ -60,7 +60,7 @@ const withStopped = (world: World, ...ids: readonly string[]): World =>
 const told = (world: World): readonly (string | undefined)[] => {
   const cluster = judged(world);
   const { verdict, sentence, users } = cluster.headline;
-  return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ words }) => words)];
+  return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ message }) => message)];
 };
 
 const hazardsOfRestart = (world: World, service: string, node: string) =>
@@ -243,7 +243,8 @@ describe('stores of files and indexes', () => {
 
   it('MinIO needs three of four nodes', async () => {
     const world = clusterOf(4, serviceOf('minio', ['cluster']));
-    const [one, two] = ['minio-one-down', 'minio-two-down'];
+    const one = 'minio-one-down';
+    const two = 'minio-two-down';
     expect(told(await polled(world, { minio: [one, one, one, 'refused'] }))).toEqual([
       `degraded: ${downSentence('MinIO', 'node04', 'refused')}`,
       'Quorum holds, 3 of 4: one more failure loses it.',
@@ -357,7 +358,7 @@ describe('etcd', () => {
         return { line, agoMs: 0 };
       });
     const sample = { unit: 'etcd.service', atMs: down.nowMs, ...sampleOf(lines, { agoMs: 0, run: 'a1' }) };
-    return told(seen(down, [{ kind: 'logSamples', node: 'node03', answer: [sample] }]));
+    return told(seen(down, [{ kind: 'logSamples', node: 'node03', response: [sample] }]));
   };
 
   it('says that a member was removed, which a restart does not undo', async () => {

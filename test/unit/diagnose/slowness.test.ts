@@ -1,12 +1,12 @@
 /** Tests how slow and failing requests are traced to a wait, a limit, an error or a change. */
 
 import { describe, expect, it } from 'vitest';
-import { statusText } from '../../../src/commands/status/output.ts';
+import { statusText } from '../../../src/commands/status/text.ts';
 import { blamesChange, headlineClues, noKnownStepText } from '../../../src/diagnose/clues/clues.ts';
-import { chainThrough } from '../../../src/diagnose/clues/evidence.ts';
+import { evidenceChainThrough } from '../../../src/diagnose/clues/evidence.ts';
 import { evidenceName } from '../../../src/diagnose/reasons/cause-text.ts';
 import { suspectUnitsOn } from '../../../src/diagnose/signals/waits.ts';
-import { wholeSentence } from '../../../src/diagnose/summary/headline.ts';
+import { sentenceWithCauseNote } from '../../../src/diagnose/summary/headline.ts';
 import type { InstanceState } from '../../../src/model/cluster.ts';
 import type { Finding } from '../../../src/model/finding.ts';
 import { assessmentOf } from '../../../src/model/lookup.ts';
@@ -21,7 +21,7 @@ const failedRequests = traffic('node02', { failedShare: 0.9, failures: [failure(
 const sockets = (node: string, facts: Partial<NodeWaits>): Observation => ({
   kind: 'waits',
   node,
-  answer: { waits: [], listeners: [], hasBaseline: true, ...facts },
+  response: { waits: [], listeners: [], hasBaseline: true, ...facts },
 });
 const flow = (service: string, host: string, port: number, count: number, ms = 0) => ({
   ...{ unit: `${service}.service`, host, port, count, ms, sinceMs: START },
@@ -38,14 +38,14 @@ const wait = (service: string, host: string, port: number, more: Partial<PeerWai
 const quota = (service: string): Observation => ({
   kind: 'limits',
   node: 'node01',
-  answer: [
+  response: [
     { unit: `${service}.service`, kind: 'cpu', owner: `${service}.service`, value: 5, sinceMs: START },
   ],
 });
 const logs = (service: string, text: string, sinceMs = START): Observation => ({
   kind: 'logErrors',
   node: 'node02',
-  answer: {
+  response: {
     errors: [{ unit: `${service}.service`, text, priority: 6, sinceMs, perMinute: 60, isNew: true }],
   },
 });
@@ -60,8 +60,8 @@ describe('a limit', () => {
       quota('pooler'),
     ]);
     expect(cluster.headline.sentence).toBe('pooler on node01 is throttled by CPUQuota=5%.');
-    const chain = chainThrough(cluster, cluster.instances.get('app@node02') as InstanceState);
-    expect(chain.map((link) => [evidenceName(link), link.basis])).toEqual([
+    const chain = evidenceChainThrough(cluster, cluster.instances.get('app@node02') as InstanceState);
+    expect(chain.map((connection) => [evidenceName(connection), connection.basis])).toEqual([
       ['users', 'dependency'],
       ['web@node02', 'dependency'],
       ['app@node02', 'observed-wait'],
@@ -177,7 +177,7 @@ it.each([
   ['web', '[error] PHP Warning: Undefined variable', START, false],
 ])('the record of %s, %j, since %d explains failing requests: %s', (service, text, sinceMs, explains) => {
   const { headline } = judgedWith([failedRequests, logs(service, text, sinceMs)]);
-  expect(wholeSentence(headline)).toMatch(explains ? /requests fail.*\)\.$/u : /No cause found\.$/u);
+  expect(sentenceWithCauseNote(headline)).toMatch(explains ? /requests fail.*\)\.$/u : /No cause found\.$/u);
 });
 
 it('takes a dependency that fails ten minutes after the requests for a suspect, and not for their cause', () => {
@@ -213,7 +213,7 @@ it.each([
       return {
         kind: 'changes',
         node,
-        answer: {
+        response: {
           atMs: sinceMs,
           hasJournal: true,
           changes: files.map((file) => ({ kind: 'file', ...file })),
@@ -241,8 +241,8 @@ it.each([
   (writtenSegment, awaitedSegment, verdict) => {
     const fault = { kind: 'no-wal', means: 'it does not stream', remedy: 'read its log' };
     const cluster = judgedWith([
-      { kind: 'titles', node: 'node01', answer: [{ unit: 'database.service', writtenSegment }] },
-      { kind: 'titles', node: 'node02', answer: [{ unit: 'database.service', awaitedSegment, fault }] },
+      { kind: 'titles', node: 'node01', response: [{ unit: 'database.service', writtenSegment }] },
+      { kind: 'titles', node: 'node02', response: [{ unit: 'database.service', awaitedSegment, fault }] },
     ]);
     expect(cluster.verdict).toBe(verdict);
   },
@@ -259,12 +259,12 @@ it('keeps the blame on a limit beside a short wait for an outside host, or besid
 });
 
 it('points to the log of a dependency that cannot be read, while no cause is known', () => {
-  const answer = ['proxy', 'app'].map((name) => ({
+  const response = ['proxy', 'app'].map((name) => ({
     subject: `${name}/error.log`,
     why: 'no rights',
     remedy: 'add them',
   }));
-  const clues = headlineClues(judgedWith([failedRequests, { kind: 'blindSpots', node: 'node02', answer }]));
+  const clues = headlineClues(judgedWith([failedRequests, { kind: 'blindSpots', node: 'node02', response }]));
   expect(clues.map(({ text }) => text)).toEqual([
     'the reason may be in app/error.log on node02, which plasmatop cannot read',
   ]);
@@ -279,7 +279,7 @@ it('lists what happened to a dependency before what happened to an unrelated ser
   }));
   const cluster = judgedWith([
     traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] }),
-    { kind: 'changes', node: 'node02', answer: { atMs: sinceMs, hasJournal: true, changes: [], starts } },
+    { kind: 'changes', node: 'node02', response: { atMs: sinceMs, hasJournal: true, changes: [], starts } },
   ]);
   expect(headlineClues(cluster)[0]?.text).toMatch(/^app started.* · cleanup started/u);
 });

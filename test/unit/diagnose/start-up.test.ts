@@ -59,7 +59,7 @@ describe('a service that has just started', () => {
           : [],
       ),
     );
-    expect(of(passing, DNS)).toMatchObject({ verdict: 'degraded', word: 'https' });
+    expect(of(passing, DNS)).toMatchObject({ verdict: 'degraded', label: 'https' });
     expect(dnsUp(passing, activeFor(1000, 90_000))).toMatchObject({
       verdict: 'starting',
       reason: saying('just came up'),
@@ -83,7 +83,7 @@ describe('a service that has just started', () => {
     expect(chainUp(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
       reason: saying('503 no leader, term 1'),
-      word: 'no leader',
+      label: 'no leader',
       raft: 'candidate',
     });
     // The expected start time is 10 s. After twice that, the wrong answer counts.
@@ -113,7 +113,7 @@ describe('a service that has just started', () => {
     expect(chainUp(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
       reason: saying('0:12 (expected 0:10), refused'),
-      word: '0:12',
+      label: '0:12',
     });
     expect(chainUp(world, activeFor(11_000, 10_000))).toMatchObject({
       verdict: 'down',

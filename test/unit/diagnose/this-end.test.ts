@@ -67,12 +67,12 @@ describe('a fault at this end', () => {
       const up = world.inventory.nodes.map(
         ({ name: node }) =>
           ({
-            kind: 'link',
+            kind: 'connection',
             node,
-            link: { state: 'up', sinceMs: world.nowMs },
+            connection: { state: 'up', sinceMs: world.nowMs },
           }) as const,
       );
-      expect(steps(seen(world, up))[0]?.words).toBe('set "via: ssh" for all 3 nodes');
+      expect(steps(seen(world, up))[0]?.message).toBe('set "via: ssh" for all 3 nodes');
     },
   );
 
@@ -135,7 +135,7 @@ describe('a fault at this end', () => {
     expect(lostOrWorse(world)).toEqual([]);
     expect(requestPath(judged(world)).state).toBe('uncertain');
     const found = steps(world);
-    expect(found[0]?.words).toBe(first);
+    expect(found[0]?.message).toBe(first);
     expect(found.filter(({ action }) => action !== undefined)).toEqual([]);
   });
 
@@ -146,7 +146,7 @@ describe('a fault at this end', () => {
       headline: { users: ELSEWHERE },
       causes: [{ kind: 'this-end', variant: 'name', subjects: [named('node02')] }],
     });
-    expect(judged(world).services.get('chainfire')?.quorum?.standing).toBe('held');
+    expect(judged(world).services.get('chainfire')?.quorum?.status).toBe('held');
   });
 });
 
@@ -165,10 +165,10 @@ describe('a service whose checks fail on every node', () => {
       sentence: 'Chainfire cannot be checked: refused on port 2379, all 3 nodes.',
       users: 'FlareDB, which needs it, is healthy: no known outage.',
     });
-    expect(services.get('chainfire')?.quorum?.standing).toBe('unknown');
+    expect(services.get('chainfire')?.quorum?.status).toBe('unknown');
     expect(instances.get('flaredb@node01')?.verdict).toBe('ok');
     expect(lostOrWorse(world)).toEqual([]);
-    expect(steps(world).map(({ words, action }) => [words, action])).toEqual([
+    expect(steps(world).map(({ message, action }) => [message, action])).toEqual([
       ['correct the port of chainfire: "ports"', undefined],
     ]);
   });
@@ -222,7 +222,7 @@ describe('slow checks', () => {
     expect(verdict).toBe('ok');
     expect(headline).toMatchObject({
       sentence: healthySentence(9, 3),
-      here: "Everything is slow from here, up to 1.2 s: check this host's network.",
+      localProblem: "Everything is slow from here, up to 1.2 s: check this host's network.",
     });
     expect(steps(fresh(slow(() => true)))).toEqual([]);
   });
@@ -246,7 +246,11 @@ describe('missing ssh', () => {
   const jumpIsDown = (world: World): World =>
     seen(
       world,
-      ALL.map((node) => ({ kind: 'link', node, link: { state: 'failed', sinceMs: 0, failure: REFUSED } })),
+      ALL.map((node) => ({
+        kind: 'connection',
+        node,
+        connection: { state: 'failed', sinceMs: 0, failure: REFUSED },
+      })),
     );
   const switchedOff = (world: World): World => ({
     ...world,
@@ -269,14 +273,14 @@ describe('missing ssh', () => {
   test('is reported also for some of the nodes, by the reason that most of them have', () => {
     const fails = (node: string, kind: SshFailure['kind']) =>
       ({
-        ...({ kind: 'link', node } as const),
-        link: { state: 'failed', sinceMs: 0, failure: { kind, detail: '', remedy: '' } },
+        ...({ kind: 'connection', node } as const),
+        connection: { state: 'failed', sinceMs: 0, failure: { kind, detail: '', remedy: '' } },
       }) as const;
-    const noted = (...links: readonly ReturnType<typeof fails>[]) =>
-      judged(seen(rounds(worldOf(3), 3), links)).headline.cause;
+    const noted = (...connections: readonly ReturnType<typeof fails>[]) =>
+      judged(seen(rounds(worldOf(3), 3), connections)).headline.cause;
     expect(noted()).toBeUndefined();
     expect(noted(fails('node02', 'auth'))).toBe('ssh to node02 fails · login refused');
-    const up = { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: 0 } } as const;
+    const up = { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: 0 } } as const;
     const beside = (kind: SshFailure['kind']) =>
       judged(seen(rounds(worldOf(3), 3), [up, fails('node02', kind)])).headline;
     // A login that is refused is a matter of this account. An sshd that does not answer is a fault of the node.
@@ -294,7 +298,7 @@ describe('missing ssh', () => {
     ['switched off', switchedOff, 'turn on ssh to all 3 nodes'],
   ])('is the only next step if all services refuse, without a guess at a restart: %s', (_, bar, first) => {
     const found = steps(bar(gone()));
-    expect(found.map(({ words, action }) => [words, action])).toEqual([[first, undefined]]);
+    expect(found.map(({ message, action }) => [message, action])).toEqual([[first, undefined]]);
   });
 });
 

@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import {
   awaitsRequests,
-  failedSharesOf,
-  withRequests,
-  worseRequests,
+  createRequestVerifier,
+  requestFailuresByService,
+  worsenedRequestsText,
 } from '../../../src/act/outcome/requests.ts';
 import { hasOutageEnded } from '../../../src/act/rollout/fix.ts';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
@@ -72,15 +72,15 @@ describe('failing requests', () => {
     ['the failures have paused', { lastMs: START - 5000 }, 0.2, []],
     ['they are a small part of the traffic', {}, 0.01, []],
   ])('are mentioned without an alarm before they are known to last, if %s', (_, more, failedShare, kinds) => {
-    const failures = [failure({ standing: 'suspected', isSurprising: true, ...more })];
+    const failures = [failure({ novelty: 'suspected', isSurprising: true, ...more })];
     const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
     expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
   });
 
   it.each([
-    [{ standing: 'extra' }, 0.8, 'anomaly'],
-    [{ standing: 'extra' }, 0.1, 'notice'],
-    [{ standing: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
+    [{ novelty: 'extra' }, 0.8, 'anomaly'],
+    [{ novelty: 'extra' }, 0.1, 'notice'],
+    [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)('that are %j, at a share of %d, have the role %s', (more, failedShare, role) => {
     const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
     expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
@@ -101,8 +101,8 @@ describe('failing requests', () => {
     ['suspected', ['/checkout'], 0.9, 'ok'],
   ] as const)(
     'that are %s, beside the working paths %j, at a share of %d give %s',
-    (standing, workingPaths, failedShare, verdict) => {
-      const failing = { failedShare, failures: [failure({ standing })] };
+    (novelty, workingPaths, failedShare, verdict) => {
+      const failing = { failedShare, failures: [failure({ novelty })] };
       expect(judgedWith([traffic('node01', { workingPaths }), traffic('node02', failing)]).verdict).toBe(
         verdict,
       );
@@ -115,16 +115,16 @@ describe('after an action', () => {
     judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
 
   it('requests are worse if they begin to fail, or if a small share becomes a large one', () => {
-    const before = failedSharesOf(failing(0.05));
-    expect(worseRequests(failing(0.05))).toContain('/checkout');
-    expect(worseRequests(failing(0.1), before)).toBeUndefined();
-    expect(worseRequests(failing(0.5), before)).toContain('50 %');
+    const before = requestFailuresByService(failing(0.05));
+    expect(worsenedRequestsText(failing(0.05))).toContain('/checkout');
+    expect(worsenedRequestsText(failing(0.1), before)).toBeUndefined();
+    expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
   it('errors are worse than slow requests, however many those were', () => {
-    const before = failedSharesOf(failing(0.9, { outcome: 'slow' }));
-    expect(worseRequests(failing(0.9, { outcome: 'slow' }), before)).toBeUndefined();
-    expect(worseRequests(failing(0.5), before)).toContain('50 %');
+    const before = requestFailuresByService(failing(0.9, { outcome: 'slow' }));
+    expect(worsenedRequestsText(failing(0.9, { outcome: 'slow' }), before)).toBeUndefined();
+    expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
   const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
@@ -147,7 +147,7 @@ describe('after an action', () => {
   ])('the silence of %s gives the result "%s"', async (silentUnit, message) => {
     let cluster = failing(0.5);
     const clock = { ...systemClock, now: () => 0 };
-    const withResult = withRequests({ cluster: () => cluster, clock }, new AbortController().signal);
+    const withResult = createRequestVerifier({ cluster: () => cluster, clock }, new AbortController().signal);
     cluster = judgedWith([traffic('node02', { ...silent, unit: silentUnit })]);
     expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
       message,
@@ -155,7 +155,7 @@ describe('after an action', () => {
   });
 
   it('failures that ended with the action are not held against it', () => {
-    expect(worseRequests(failing(0.5), new Map(), START)).toBeUndefined();
+    expect(worsenedRequestsText(failing(0.5), new Map(), START)).toBeUndefined();
   });
 
   it('the result waits for a later reading, and for failures that are not decided', () => {
@@ -165,7 +165,7 @@ describe('after an action', () => {
     expect(awaits({})).toBe(false);
     expect(awaits({}, atMs)).toBe(true);
     expect(awaits({ perSecond: 0 }, atMs)).toBe(false);
-    const beginning = { failures: [failure({ standing: 'suspected', lastMs: atMs })] };
+    const beginning = { failures: [failure({ novelty: 'suspected', lastMs: atMs })] };
     expect(awaits(beginning)).toBe(true);
     expect(awaits(beginning, atMs - 60_000)).toBe(false);
     expect(awaits({ failures: [failure({ lastMs: atMs - 5000 })] })).toBe(true);
@@ -181,14 +181,14 @@ services:
 `);
   const answers: Answers = ({ service }, atMs) => (service === 'web' ? sick(atMs, {}, 500) : undefined);
   let world = rounds(rounds(worldOf(1, ['web', 'pooler'], unlinked), 2), 6, answers);
-  world = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } }]);
+  world = seen(world, [{ kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } }]);
   world = looked(world, 'node01', [
     unit('web'),
     unit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code' }),
   ]);
   const labelsWith = (text: string) => {
     const errors = [{ unit: 'web.service', text, priority: 3, sinceMs: START, perMinute: 60, isNew: true }];
-    const { headline } = judged(seen(world, [{ kind: 'logErrors', node: 'node01', answer: { errors } }]));
+    const { headline } = judged(seen(world, [{ kind: 'logErrors', node: 'node01', response: { errors } }]));
     return headline.causes?.map(({ label, where }) => `${label} ${where}`);
   };
   expect(labelsWith('connection to 10.0.0.1, port 6432 failed: Connection refused')).toEqual([
@@ -213,12 +213,12 @@ describe('an accept queue', () => {
   const queue: Observation = {
     kind: 'queues',
     node: 'node02',
-    answer: [{ unit: 'app.service', socket: '/run/app.sock', length: 11, sinceMs: START }],
+    response: [{ unit: 'app.service', socket: '/run/app.sock', length: 11, sinceMs: START }],
   };
   const waits = (node: string, ...all: readonly Partial<PeerWait>[]): Observation => ({
     kind: 'waits',
     node,
-    answer: {
+    response: {
       waits: all.map((more) => ({
         unit: 'app.service',
         host: '192.0.2.7',
@@ -255,7 +255,7 @@ describe('an accept queue', () => {
 
   it('is mentioned for a while after it has emptied, because it may fill again', () => {
     const stalled = worldWith([queue]);
-    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
+    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
     const kindsAfter = (count: number) =>
       judged(rounds(emptied, count)).findings.map(({ kind, role }) => `${kind} ${role}`);
     expect([kindsAfter(0), kindsAfter(5)]).toEqual([['stalled anomaly'], ['stalled anomaly']]);
@@ -265,7 +265,7 @@ describe('an accept queue', () => {
   it('is not needed to keep the blame on an outside host, while requests fail that have waited for it', () => {
     const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
     const stalled = worldWith([queue, errors, waits('node02', { waitMs: 9000 })]);
-    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, answer: [] }]);
+    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
     expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
 
@@ -307,7 +307,7 @@ describe('an accept queue', () => {
     const lock: Observation = {
       kind: 'titles',
       node: 'node01',
-      answer: [{ unit: 'database.service', fault }],
+      response: [{ unit: 'database.service', fault }],
     };
     const allHang: Answers = ({ service }, atMs) => (service === 'web' ? fail(atMs, 'timeout') : undefined);
     expect(causesWith([lock], allHang)).toMatchObject([

@@ -24,7 +24,9 @@ export const worldWith = (observations: readonly Observation[], answers?: Answer
   let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, answers);
   for (const node of NODES) {
     const units = SERVICES.map((name) => unit(name));
-    world = seen(looked(world, node, units), [{ kind: 'link', node, link: { state: 'up', sinceMs: START } }]);
+    world = seen(looked(world, node, units), [
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+    ]);
   }
   return seen(world, observations);
 };
@@ -40,14 +42,14 @@ export const causesWith = (...given: Parameters<typeof judgedWith>) =>
   }));
 
 export const failure = (more: Partial<RequestFailure> = {}): RequestFailure => ({
-  ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START, lastMs: START, standing: 'new' },
+  ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START, lastMs: START, novelty: 'new' },
   ...more,
 });
 
 export const traffic = (node: string, ...units: readonly Partial<UnitTraffic>[]): Observation => ({
   kind: 'traffic',
   node,
-  answer: units.map((more) => ({
+  response: units.map((more) => ({
     ...{ unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0, failures: [], workingPaths: [] },
     ...more,
   })),

@@ -1,11 +1,11 @@
 /** Builds a cluster for tests step by step: the real topology, N nodes, short facts, judged at a chosen time. */
 
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import { judge } from '../../../src/diagnose/judge.ts';
-import { emptyFacts, observe } from '../../../src/facts/fold-facts.ts';
+import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
+import { applyObservations, emptyFacts } from '../../../src/facts/fold-facts.ts';
 import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
-import { kindOf } from '../../../src/model/checks/kinds.ts';
-import type { Cluster, ClusterFacts, InstanceState, JudgeOptions } from '../../../src/model/cluster.ts';
+import { checkKindOf } from '../../../src/model/checks/kinds.ts';
+import type { Cluster, ClusterFacts, EvaluationOptions, InstanceState } from '../../../src/model/cluster.ts';
 import type { CheckTarget, InstanceId, Inventory } from '../../../src/model/inventory.ts';
 import type {
   Observation,
@@ -17,7 +17,7 @@ import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../src/model/topology.ts';
 
 export const START = 1_765_400_000_000;
-export const OPTIONS: JudgeOptions = {
+export const OPTIONS: EvaluationOptions = {
   fall: 2,
   intervalMs: 2000,
   timeoutMs: 1500,
@@ -52,14 +52,14 @@ export const pass = (
 ): ProbeResult => {
   const { spec, node } = target;
   const raft = node === nodeName(1) ? 'leader' : 'follower';
-  const answer = kindOf(spec).healthyAnswer(spec, { raft, size: 3 });
+  const response = checkKindOf(spec).healthyResponse(spec, { raft, size: 3 });
   const at = { ...common(atMs, totalMs), ok: true } as const;
-  if (answer.kind !== 'http' || answer.json === undefined) return { ...at, answer };
-  const merged = Object.entries({ ...answer.json, ...body });
+  if (response.kind !== 'http' || response.json === undefined) return { ...at, response };
+  const merged = Object.entries({ ...response.json, ...body });
   const json = Object.fromEntries(
     merged.filter((entry): entry is [string, JsonScalar] => entry[1] !== undefined),
   );
-  return { ...at, answer: { ...answer, body: JSON.stringify(json), json } };
+  return { ...at, response: { ...response, body: JSON.stringify(json), json } };
 };
 
 /** A 503 whose body says why. */
@@ -67,7 +67,7 @@ export const sick = (atMs: number, json: JsonBody, status = 503): ProbeResult =>
   ...common(atMs, 4),
   ok: false,
   failure: { kind: 'status', detail: `${status} Service Unavailable` },
-  answer: { kind: 'http', status, body: JSON.stringify(json), json },
+  response: { kind: 'http', status, body: JSON.stringify(json), json },
 });
 
 export const fail = (atMs: number, kind: ProbeFailureKind, detail = kind as string): ProbeResult => ({
@@ -106,7 +106,7 @@ export type World = {
   readonly facts: ClusterFacts;
   readonly nowMs: number;
   readonly previous: Cluster | undefined;
-  readonly options: JudgeOptions;
+  readonly options: EvaluationOptions;
 };
 
 export const worldOf = (
@@ -121,7 +121,7 @@ export const worldOf = (
 };
 
 export const judged = (world: World): Cluster =>
-  judge({
+  evaluateCluster({
     topology: world.topology,
     inventory: world.inventory,
     facts: world.facts,
@@ -132,7 +132,7 @@ export const judged = (world: World): Cluster =>
 
 export const seen = (world: World, observations: readonly Observation[]): World => ({
   ...world,
-  facts: observe(world.facts, observations),
+  facts: applyObservations(world.facts, observations),
 });
 
 /** Lets time pass, then runs every check once. `answers` gives the results; undefined means a healthy answer. */

@@ -1,6 +1,6 @@
 /** Chooses the checks of known software that listens on one port of this host. */
 
-import { knownSoftware } from '../../../src/config/topology/known.ts';
+import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -13,7 +13,7 @@ export const chooseFor = async (unit: string, port: number): Promise<readonly Ch
   const known = knownSoftware(unit);
   if (etcd === undefined || known === undefined) throw new Error(`etcd or ${unit} is not known`);
   const ports = new Map([['node01', [port]]]);
-  const service = { ...etcd, name: 'asked', known, ports, localPorts: [], peerPorts: [] };
+  const service = { ...etcd, name: 'asked', software: known, ports, localPorts: [], peerPorts: [] };
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },
   });

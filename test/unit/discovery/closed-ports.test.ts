@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
-import { markClosed, withOddOneOut } from '../../../src/discovery/closed-ports.ts';
+import { exposeSoleBlockedService, markClosedPorts } from '../../../src/discovery/closed-ports.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { ProbeFailureKind } from '../../../src/model/observation.ts';
 import { fail } from '../diagnose/world.ts';
@@ -17,7 +17,7 @@ const port = (number: number, host?: string): ChosenCheck => ({
 const hostOfCheck = async (toPeers: ProbeFailureKind, other: ChosenCheck) => {
   const haproxy = services.find(({ name }) => name === 'haproxy');
   if (haproxy === undefined) throw new Error('no HAProxy');
-  const marked = await markClosed(
+  const marked = await markClosedPorts(
     haproxy,
     'node01',
     [port(80, '127.0.0.1')],
@@ -31,7 +31,7 @@ const hostOfCheck = async (toPeers: ProbeFailureKind, other: ChosenCheck) => {
     ['haproxy', marked],
     ['patroni', [other]],
   ]);
-  return withOddOneOut(services, checks).get('haproxy')?.[0]?.check.host;
+  return exposeSoleBlockedService(services, checks).get('haproxy')?.[0]?.check.host;
 };
 
 test('the only service that nobody else reaches is asked from here', async () => {

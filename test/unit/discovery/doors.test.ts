@@ -1,11 +1,11 @@
 /** Which ports are watched beside the checks of the services, and what later runs miss. */
 import { expect, it } from 'vitest';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
-import { doorsOf, portsIn } from '../../../src/discovery/doors.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
+import { discoveredEntryPoints, entryPointCandidates } from '../../../src/discovery/entry-points.ts';
 import { withMemory } from '../../../src/discovery/memory.ts';
-import { type FoundSockets, openPort, runningUnit } from '../../../src/discovery/node-answers.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { type FoundSockets, openPortEntry, unitStateEntry } from '../../../src/discovery/node-queries.ts';
 import { userUnit } from '../../../src/model/topology/service-units.ts';
 import { shop } from './shop.ts';
 
@@ -13,12 +13,12 @@ const found = (all: readonly NodeFindings[], checks: Record<string, ChosenCheck[
   const nodes = all.map((one) => ({
     ...one,
     running: new Set([
-      ...one.units.map(runningUnit),
-      ...(one.sockets?.listeners ?? []).map(({ port }) => openPort(port)),
+      ...one.units.map(unitStateEntry),
+      ...(one.sockets?.listeners ?? []).map(({ port }) => openPortEntry(port)),
     ]),
   }));
   const result = { nodes, draft: draftOf(nodes), checks: new Map(Object.entries(checks)), silent: [] };
-  return { ...result, ports: portsIn(result) };
+  return { ...result, ports: entryPointCandidates(result) };
 };
 
 /** What the last of these runs, 13 hours apart, knows. */
@@ -32,7 +32,9 @@ const healthy = found(shop());
 const mistyped = (only?: string) =>
   found(shop((text, node) => ((only ?? node) === node ? text.replaceAll(':5000', ':5001') : text)));
 const missed = (...runs: ReturnType<typeof found>[]) =>
-  doorsOf(after(healthy, ...runs)).map(({ check, isMinor }) => `${check.id}${isMinor ? ' minor' : ''}`);
+  discoveredEntryPoints(after(healthy, ...runs)).map(
+    ({ check, isMinor }) => `${check.id}${isMinor ? ' minor' : ''}`,
+  );
 
 it('misses a port that a running unit has closed, for a day', () => {
   const broken = mistyped();

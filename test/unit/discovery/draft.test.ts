@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { parseSockets, parseUnits, parseUserUnits } from '../../../src/discovery/node-answers.ts';
-import { topologyText } from '../../../src/discovery/write-files.ts';
+import { parseSockets, parseUnits, parseUserUnits } from '../../../src/discovery/node-queries.ts';
+import { topologyText } from '../../../src/discovery/render-yaml.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { cases } from '../../helpers/cases.ts';
 import { shop } from './shop.ts';
 
@@ -271,7 +271,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
       { node: 'node01', address: 'node01', units: units ?? [] },
       { node: 'b.example.net', address: 'b', units: next ?? [] },
     ]);
-    expect(describeCluster(pool).topology.isFound).toBe(true);
+    expect(describeCluster(pool).topology.isDiscovered).toBe(true);
     expect(describeCluster(pool).topology.services.map(({ name, unit }) => [name, unit])).toEqual([
       ['db-mail', 'db@mail.service'],
       ['db-shop', 'db@shop.service'],

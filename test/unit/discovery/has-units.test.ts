@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { hasUnits } from '../../../src/discovery/discover.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
 
 const WANTED = ['a', 'b', 'c', 'd', 'e'].map((name) => `${name}.service`);
 

@@ -1,7 +1,7 @@
 /** Builds the answers of a node by hand. A unit is a running, enabled service in /etc unless its properties differ. */
 
-import { parseSockets, parseUnits } from '../../../src/discovery/node-answers.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { parseSockets, parseUnits } from '../../../src/discovery/node-queries.ts';
 
 export type Properties = Readonly<Record<string, string | number>>;
 

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import { mainServices } from '../../../src/model/topology/graph.ts';
 import { parseInstances } from '../../../src/observe/systemd/instances.ts';
@@ -74,7 +74,7 @@ describe('the operating system and jobs', () => {
     expect(judged(worldWith({})).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(8, 1),
-      depth:
+      evidenceLimits:
         'Not fully checked: Slurm controller. Services checked: 1 by a health check, 1 only by an open port, 6 only by systemd.',
     });
     expect(topology.services.find(({ name }) => name === 'slurmctld')?.unanswered).toEqual([off.source]);

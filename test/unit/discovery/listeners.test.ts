@@ -1,8 +1,8 @@
 /** The dependencies around a HAProxy that stands in front of both a web server and the database that this server calls. */
 import { expect, test } from 'vitest';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import type { Listener } from '../../../src/observe/servers/types.ts';
 import { shop } from './shop.ts';
 

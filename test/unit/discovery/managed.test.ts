@@ -1,10 +1,10 @@
 /** What is found of a unit that Pacemaker places. systemd lists it only where it runs or has failed. */
 import { expect, it } from 'vitest';
-import { describe } from '../../../src/discovery/describe.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, withMemory } from '../../../src/discovery/memory.ts';
-import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 
 const block = (name: string, ...lines: readonly string[]): string =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=simple', ...lines, ''].join('\n');
@@ -28,7 +28,7 @@ const found = (onAsh: readonly string[], manager = 'pacemaker'): DiscoveryResult
 };
 
 const nodesOf = (service: string, now: DiscoveryResult, memory?: Memory): readonly string[] =>
-  describe(withMemory(now, memory, 0).found).nodes.flatMap(({ name, services }) =>
+  toDiscoveredTopology(withMemory(now, memory, 0).found).nodes.flatMap(({ name, services }) =>
     services?.includes(service) ? [name] : [],
   );
 

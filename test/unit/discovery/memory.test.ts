@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
-import { describe } from '../../../src/discovery/describe.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, memorySchema, withMemory } from '../../../src/discovery/memory.ts';
-import { remember } from '../../../src/discovery/memory-file.ts';
+import { syncDiscoveryMemory } from '../../../src/discovery/memory-file.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { shop } from './shop.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -50,8 +50,8 @@ const seenOnce = () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-memory-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
   const run = (now: DiscoveryResult, atMs = 0, clusterId = 'shop') => {
-    const { topology, nodes } = describe(
-      remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, clusterId),
+    const { topology, nodes } = toDiscoveredTopology(
+      syncDiscoveryMemory(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, clusterId),
     );
     return { nodes, service: (name: string) => topology.services.find((one) => one.name === name) };
   };

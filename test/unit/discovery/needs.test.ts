@@ -1,12 +1,12 @@
 /** Who needs whom, where no open connection tells it. */
 import { expect, it } from 'vitest';
-import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { shop } from './shop.ts';
 
 const serviceOf = (name: string, change: Parameters<typeof shop>[0]) => {
   const nodes = shop(change);
-  const { topology } = describe({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
+  const { topology } = toDiscoveredTopology({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
   const { needs, mayNeed, sameNode } = topology.services.find((one) => one.name === name) ?? {};
   return { needs, mayNeed, sameNode };
 };

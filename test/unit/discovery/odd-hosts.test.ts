@@ -1,12 +1,12 @@
 /** What is found on hosts that differ from those of the shop: the answers are built by hand. */
 import { describe, expect, it } from 'vitest';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { connectionsLine } from '../../../src/discovery/node-answers.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
-import { lastingPorts } from '../../../src/discovery/port-rules.ts';
-import { configurationText } from '../../../src/discovery/write-files.ts';
+import { connectionsLine } from '../../../src/discovery/node-queries.ts';
+import { stablePorts } from '../../../src/discovery/port-rules.ts';
+import { configurationText } from '../../../src/discovery/render-yaml.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { host, listens, type Properties } from './host.ts';
 
 const namesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);
@@ -118,7 +118,7 @@ describe('a service with other ports on other nodes', () => {
 
   it('is asked on those that it will keep', () => {
     const ports = (...all: readonly (readonly number[])[]) =>
-      lastingPorts(new Map(all.map((own, index) => [`node0${index + 1}`, own])), 'node01');
+      stablePorts(new Map(all.map((own, index) => [`node0${index + 1}`, own])), 'node01');
     expect(ports([80, 443], [443])).toEqual([443]);
     expect(ports([8080], [8081])).toEqual([8080]);
     expect(ports([9000, 50_287], [9000, 41_843])).toEqual([9000]);

@@ -1,7 +1,7 @@
 /** What three hosts of a web shop answered: Debian 12 with etcd, Patroni, HAProxy, nginx, dnsmasq and Redis. */
 import { readFileSync } from 'node:fs';
-import { parseSockets, parseUnits } from '../../../src/discovery/node-answers.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { parseSockets, parseUnits } from '../../../src/discovery/node-queries.ts';
 
 const answer = (node: string, kind: 'units' | 'sockets'): string =>
   readFileSync(new URL(`../../fixtures/shop/${node}.${kind}.txt`, import.meta.url), 'utf8');

@@ -11,7 +11,7 @@ const checksOfSilent = async (software: string, port: number) => {
   const [model] = draftOf(shop()).services;
   if (model === undefined) throw new Error('the shop has no service');
   const ports = new Map([['node01', [port]]]);
-  const service = { ...model, known: known(software), ports, localPorts: [], peerPorts: [] };
+  const service = { ...model, software: known(software), ports, localPorts: [], peerPorts: [] };
   const silence = { ...fail(0, 'timeout'), phases: { connectMs: 1, totalMs: 2000 } };
   const prober: Prober = {
     probe: async () => silence,

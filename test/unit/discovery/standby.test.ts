@@ -1,9 +1,9 @@
 /** Without a login, a hot standby of PostgreSQL answers as its primary does, but it takes no writes. */
 import { expect, it } from 'vitest';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
-import { describe } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { topologyText } from '../../../src/discovery/write-files.ts';
+import { topologyText } from '../../../src/discovery/render-yaml.ts';
+import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { known } from '../../helpers/known.ts';
 import { topologyOf } from '../diagnose/shop.ts';
 import { judged, rounds, silentOn, worldOf } from '../diagnose/world.ts';
@@ -18,7 +18,7 @@ const chosen = known('postgresql')
 const found = { draft: draftOf(nodes), checks: new Map([['postgresql', chosen]]), nodes, silent: [] };
 
 it.each([
-  ['found', describe(found).topology],
+  ['found', toDiscoveredTopology(found).topology],
   ['written by discover', topologyOf(topologyText(found, 'shop'))],
 ])('promises nothing if one of two PostgreSQL servers is left: %s', (_, topology) => {
   const well = rounds(worldOf(2, undefined, topology), 3);

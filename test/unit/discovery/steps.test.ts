@@ -1,11 +1,11 @@
 /** Discovery of the boot steps of a cluster, and of the units that its boot pulls in. */
 import { describe, expect, it } from 'vitest';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { asReplacement } from '../../../src/discovery/later.ts';
-import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { replaceNodeFindings } from '../../../src/discovery/merge-results.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { isBooting } from '../../../src/discovery/settling.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { host, type Properties, unitsText } from './host.ts';
 
 const topologyOf = (...nodes: readonly NodeFindings[]) =>
@@ -83,7 +83,7 @@ describe('a boot step', () => {
       });
     const both = ['db-init for db on node01', 'db-seed for db on node01'];
     expect(stepsOf(nodeWith('failed'))).toEqual(both);
-    expect(stepsOf(asReplacement(nodeWith('failed'), nodeWith('active'), false))).toEqual(both);
+    expect(stepsOf(replaceNodeFindings(nodeWith('failed'), nodeWith('active'), false))).toEqual(both);
   });
 
   it('is a service instead if somebody has stopped it', () => {

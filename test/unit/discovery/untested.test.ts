@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
-import { learnSoftware } from '../../../src/config/topology/known.ts';
-import { describe as describeCluster } from '../../../src/discovery/describe.ts';
+import { loadCustomSoftware } from '../../../src/config/topology/known-software.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
-import { parseUnits } from '../../../src/discovery/node-answers.ts';
+import { parseUnits } from '../../../src/discovery/node-queries.ts';
+import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { judged, looked, rounds, unit, worldOf } from '../diagnose/world.ts';
 
 /** The topology that `discover` writes for a node with this daemon. */
@@ -27,11 +27,11 @@ const claimsOf = (name: string) => {
 const teach = (text: string): void => {
   const folder = mkdtempSync(join(tmpdir(), 'known-'));
   onTestFinished(() => {
-    learnSoftware([]);
+    loadCustomSoftware([]);
     rmSync(folder, { recursive: true });
   });
   writeFileSync(join(folder, 'mine.yaml'), text, { mode: 0o600 });
-  expect(learnSoftware([folder])).toEqual([]);
+  expect(loadCustomSoftware([folder])).toEqual([]);
 };
 
 const NEVER_TESTED = [expect.stringContaining('never tested against this program')];

@@ -8,7 +8,7 @@ import {
   VOTING_INSTALLATIONS,
 } from '../../../scripts/generate-known-software-doc.ts';
 import { settingsDocument } from '../../../scripts/generate-settings-doc.ts';
-import { shippedSoftware } from '../../../src/config/topology/known.ts';
+import { shippedSoftware } from '../../../src/config/topology/known-software.ts';
 
 it.each([
   ['findings.md', findingsDocument],

@@ -1,6 +1,6 @@
 /** Counts the crashes of a unit in the facts that systemd 252 gave about a process that ends after two seconds. */
 import { describe, expect, test } from 'vitest';
-import { observe } from '../../../src/facts/fold-facts.ts';
+import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { CrashSeries, Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { START, unit, worldOf } from '../diagnose/world.ts';
@@ -35,7 +35,7 @@ const crashesIn = (facts: ClusterFacts): CrashSeries | undefined =>
 
 const counted = (...shown: readonly Shown[]): CrashSeries | undefined =>
   crashesIn(
-    observe(
+    applyObservations(
       empty,
       shown.map((one) => look(one)),
     ),
@@ -69,7 +69,9 @@ describe('the crashes of a unit', () => {
         unit: unit(NAME, { stateChangeMs: atMs, ...facts }),
       }),
     );
-    expect(crashesIn(observe(empty, [look(first as Shown), ...pushed]))).toMatchObject({ count: 2 });
+    expect(crashesIn(applyObservations(empty, [look(first as Shown), ...pushed]))).toMatchObject({
+      count: 2,
+    });
   });
 
   test.each([
@@ -87,7 +89,7 @@ describe('the crashes of a unit', () => {
     expect(counted(...FIRST, ...SECOND, [84_000, up])).toBeUndefined();
     const booted = look([90_000, { ...up, restarts: 0 }], 'b');
     expect(
-      crashesIn(observe(empty, [...[...FIRST, ...SECOND].map((one) => look(one)), booted])),
+      crashesIn(applyObservations(empty, [...[...FIRST, ...SECOND].map((one) => look(one)), booted])),
     ).toBeUndefined();
   });
 

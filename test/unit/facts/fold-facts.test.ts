@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { emptyFacts, HISTORY_LENGTH, observe } from '../../../src/facts/fold-facts.ts';
+import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
@@ -17,7 +17,7 @@ const factsOf = (facts: ClusterFacts, target: CheckTarget = first) => facts.chec
 
 describe('the cluster facts', () => {
   test('count consecutive failures and passes', () => {
-    const facts = observe(world.facts, [
+    const facts = applyObservations(world.facts, [
       probe(first, pass(first, START + 1)),
       probe(first, fail(START + 2, 'refused')),
       probe(first, fail(START + 3, 'timeout')),
@@ -42,19 +42,19 @@ describe('the cluster facts', () => {
     const relations = (node: string, unit: string): Observation => ({
       kind: 'relations',
       node,
-      answer: [{ ...none, unit }],
+      response: [{ ...none, unit }],
     });
-    const facts = observe(world.facts, [
+    const facts = applyObservations(world.facts, [
       relations('node01', 'iam.service'),
       relations('node01', 'flaredb.service'),
       relations('node09', 'iam.service'),
     ]);
     expect([...facts.relations]).toEqual([['node01', [{ ...none, unit: 'flaredb.service' }]]]);
-    expect(observe(facts, [relations('node01', 'flaredb.service')])).toBe(facts);
+    expect(applyObservations(facts, [relations('node01', 'flaredb.service')])).toBe(facts);
   });
 
   test('keep the latest series of failures after a recovery, and begin a new one with the next failure', () => {
-    const recovered = observe(world.facts, [
+    const recovered = applyObservations(world.facts, [
       probe(first, fail(START + 1, 'refused')),
       probe(first, fail(START + 2, 'refused')),
       probe(first, pass(first, START + 3)),
@@ -65,7 +65,7 @@ describe('the cluster facts', () => {
       firstFailure: { atMs: START + 1 },
       lastFailure: { atMs: START + 2 },
     });
-    const again = observe(recovered, [probe(first, fail(START + 4, 'timeout'))]);
+    const again = applyObservations(recovered, [probe(first, fail(START + 4, 'timeout'))]);
     expect(factsOf(again)).toMatchObject({
       firstFailure: { atMs: START + 4 },
       lastFailure: { atMs: START + 4 },
@@ -73,16 +73,20 @@ describe('the cluster facts', () => {
   });
 
   test('ignore unknown checks and nodes', () => {
-    const facts = observe(world.facts, [probe(first, pass(first, START + 10))]);
+    const facts = applyObservations(world.facts, [probe(first, pass(first, START + 10))]);
     expect(
-      observe(facts, [{ kind: 'probe', check: 'nobody@node09#health', result: fail(START + 11, 'timeout') }]),
+      applyObservations(facts, [
+        { kind: 'probe', check: 'nobody@node09#health', result: fail(START + 11, 'timeout') },
+      ]),
     ).toBe(facts);
-    expect(observe(facts, [{ kind: 'units', node: 'node09', snapshot: { atMs: START, units: [] } }])).toBe(
-      facts,
-    );
-    expect(observe(facts, [{ kind: 'link', node: 'node09', link: { state: 'up', sinceMs: START } }])).toBe(
-      facts,
-    );
+    expect(
+      applyObservations(facts, [{ kind: 'units', node: 'node09', snapshot: { atMs: START, units: [] } }]),
+    ).toBe(facts);
+    expect(
+      applyObservations(facts, [
+        { kind: 'connection', node: 'node09', connection: { state: 'up', sinceMs: START } },
+      ]),
+    ).toBe(facts);
   });
 
   describe('a wall clock that was set back by an hour', () => {
@@ -90,22 +94,22 @@ describe('the cluster facts', () => {
     const set = START + 10 - HOUR;
 
     test('does not stop new results', () => {
-      const before = observe(world.facts, [probe(first, pass(first, START + 10))]);
-      const facts = observe(before, [
+      const before = applyObservations(world.facts, [probe(first, pass(first, START + 10))]);
+      const facts = applyObservations(before, [
         probe(first, fail(set, 'timeout')),
         probe(first, fail(set + 1, 'refused')),
       ]);
       expect(factsOf(facts)).toMatchObject({ failuresInRow: 2, last: { atMs: set + 1, ok: false } });
       const snapshot = { atMs: START + 5, units: [] };
-      const looked = observe(before, [{ kind: 'units', node: 'node01', snapshot }]);
-      const again = observe(looked, [
+      const looked = applyObservations(before, [{ kind: 'units', node: 'node01', snapshot }]);
+      const again = applyObservations(looked, [
         { kind: 'units', node: 'node01', snapshot: { ...snapshot, atMs: set } },
       ]);
       expect(again.units.get('node01')?.atMs).toBe(set);
     });
 
     test('moves stored times back to the present, so that old data ages from there', () => {
-      const before = observe(world.facts, [
+      const before = applyObservations(world.facts, [
         probe(first, pass(first, START + 10)),
         probe(second, pass(second, START + 10)),
         {
@@ -114,7 +118,7 @@ describe('the cluster facts', () => {
           snapshot: { atMs: START + 5, bootId: 'a', monotonicMs: 500, units: [] },
         },
       ]);
-      const facts = observe(before, [probe(first, pass(first, set))]);
+      const facts = applyObservations(before, [probe(first, pass(first, set))]);
       expect(factsOf(facts, second)).toMatchObject({
         last: { atMs: set },
         lastOk: { atMs: set },
@@ -128,15 +132,17 @@ describe('the cluster facts', () => {
 
   test('copy only the map that changes, and leave the previous facts untouched', () => {
     const before = world.facts;
-    const facts = observe(before, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } }]);
-    expect(facts.links.get('node01')).toEqual({ state: 'up', sinceMs: START });
-    expect(before.links.get('node01')).toEqual({ state: 'none' });
+    const facts = applyObservations(before, [
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+    ]);
+    expect(facts.connections.get('node01')).toEqual({ state: 'up', sinceMs: START });
+    expect(before.connections.get('node01')).toEqual({ state: 'none' });
     expect(facts.checks).toBe(before.checks);
     expect(facts.units).toBe(before.units);
   });
 
   test('limit the history and drop its oldest entries', () => {
-    const facts = observe(
+    const facts = applyObservations(
       world.facts,
       Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) => probe(first, pass(first, START + index))),
     );
@@ -158,7 +164,7 @@ describe('the cluster facts', () => {
           ...observations.filter((one) => one.kind === 'probe' && one.check === second.id),
           ...observations.filter((one) => one.kind === 'probe' && one.check === first.id),
         ];
-        expect(observe(world.facts, grouped)).toEqual(observe(world.facts, observations));
+        expect(applyObservations(world.facts, grouped)).toEqual(applyObservations(world.facts, observations));
       }),
     );
   });
@@ -169,8 +175,8 @@ describe('the cluster facts', () => {
         const observations = goods.map((good, index) =>
           probe(first, good ? pass(first, START + index) : fail(START + index, 'timeout')),
         );
-        const one = observe(world.facts, observations);
-        const many = observations.reduce((facts, single) => observe(facts, [single]), world.facts);
+        const one = applyObservations(world.facts, observations);
+        const many = observations.reduce((facts, single) => applyObservations(facts, [single]), world.facts);
         expect(many).toEqual(one);
       }),
     );
@@ -179,6 +185,6 @@ describe('the cluster facts', () => {
   test('begin with every check, and with no ssh link on any node', () => {
     const facts = emptyFacts(world.targets, world.inventory.nodes, START);
     expect([...facts.checks.keys()]).toEqual(world.targets.map((target) => target.id));
-    expect([...facts.links.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);
+    expect([...facts.connections.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);
   });
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { emptyFacts, HISTORY_LENGTH, observe } from '../../../src/facts/fold-facts.ts';
+import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
 import { nodeTimeAt } from '../../../src/facts/node-clock.ts';
 import type { ClockReading } from '../../../src/model/cluster.ts';
 import type { NodeUnits } from '../../../src/model/observation.ts';
@@ -21,7 +21,8 @@ describe('the time on a node', () => {
 
   test('never runs backwards', () => {
     const clocks = fc.array(fc.tuple(fc.nat(5000), fc.nat(20_000)), { maxLength: 8 }).map((steps) => {
-      let [atMs, monotonicMs] = [START, 1_000_000];
+      let atMs = START;
+      let monotonicMs = 1_000_000;
       return steps.map(([after, passed]): ClockReading => {
         atMs += after;
         monotonicMs += passed;
@@ -51,7 +52,7 @@ describe('the clock history of a node', () => {
     monotonicMs,
   });
   const clockAfter = (...looks: readonly NodeUnits[]) =>
-    observe(
+    applyObservations(
       empty,
       looks.map((one) => ({ kind: 'units', node: 'node01', snapshot: one }) as const),
     ).clocks.get('node01');

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { lagOf, lagOfPoll, lagText } from '../../../src/facts/own-lag.ts';
-import type { OwnLag, OwnLoad } from '../../../src/model/cluster.ts';
+import { lagOf, lagOfPoll, lagText } from '../../../src/facts/console-lag.ts';
+import type { ConsoleLag, ConsoleLoad } from '../../../src/model/cluster.ts';
 import { judged, OPTIONS, rounds, worldOf } from '../diagnose/world.ts';
 
-const AT_REST: OwnLoad = { lateShare: 0.01, lateMs: 80, behindMs: 0, cpuShare: 0.05 };
+const AT_REST: ConsoleLoad = { lateShare: 0.01, lateMs: 80, behindMs: 0, cpuShare: 0.05 };
 const { facts } = rounds(worldOf(3), 5);
 
-const lagAfter = (loads: readonly Partial<OwnLoad>[], seen = facts): OwnLag | undefined =>
-  loads.reduce<OwnLag | undefined>(
+const lagAfter = (loads: readonly Partial<ConsoleLoad>[], seen = facts): ConsoleLag | undefined =>
+  loads.reduce<ConsoleLag | undefined>(
     (lag, load) =>
       lagOf({ ...AT_REST, ...load }, seen, { ...OPTIONS, ...(lag === undefined ? {} : { lag }) }),
     undefined,
@@ -20,7 +20,7 @@ describe('the lag of this console', () => {
   });
 
   it('allows data to be older by the lost time', () => {
-    expect(lagAfter([{ lateMs: 900 }])).toEqual({ slackMs: 1000, stretch: 1, isOwnWork: false });
+    expect(lagAfter([{ lateMs: 900 }])).toEqual({ slackMs: 1000, stretch: 1, isCpuBound: false });
     expect(lagAfter([{ lateMs: 9000 }])?.slackMs).toBeGreaterThanOrEqual(9000);
     // The polls are further behind than the lost time: there are too many for one process.
     expect(lagAfter([{ lateMs: 30_000, behindMs: 100_000 }])?.slackMs).toBeGreaterThanOrEqual(100_000);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { observe } from '../../../src/facts/fold-facts.ts';
+import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { LogLine, NodeUnits, Observation, UnitFacts } from '../../../src/model/observation.ts';
@@ -37,28 +37,34 @@ const line = (text: string): LogLine => ({ unit: UNIT, atMs: START, priority: 6,
 
 describe('a pushed unit state', () => {
   test('replaces the state of the last snapshot', () => {
-    const facts = observe(empty, [look(START, unit('active', 10)), pushed(START + 5, unit('failed', 20))]);
+    const facts = applyObservations(empty, [
+      look(START, unit('active', 10)),
+      pushed(START + 5, unit('failed', 20)),
+    ]);
     expect(activeIn(facts)).toBe('failed');
   });
 
   test('outlives a snapshot that began earlier, and gives way to one that began later', () => {
-    const before = observe(empty, [
+    const before = applyObservations(empty, [
       look(START, unit('active', 10)),
       pushed(START + 50, unit('failed', 20)),
       look(START + 40, unit('active', 10)),
     ]);
     expect(activeIn(before)).toBe('failed');
     // An unloaded unit has no timestamps any more, but the later snapshot is still right.
-    expect(activeIn(observe(before, [look(START + 60, unit('inactive', 0))]))).toBe('inactive');
+    expect(activeIn(applyObservations(before, [look(START + 60, unit('inactive', 0))]))).toBe('inactive');
   });
 
   test('does not replace a newer state from a snapshot', () => {
-    const facts = observe(empty, [look(START, unit('active', 30)), pushed(START + 5, unit('failed', 20))]);
+    const facts = applyObservations(empty, [
+      look(START, unit('active', 30)),
+      pushed(START + 5, unit('failed', 20)),
+    ]);
     expect(activeIn(facts)).toBe('active');
   });
 
   test('is dropped after a reboot', () => {
-    const facts = observe(empty, [
+    const facts = applyObservations(empty, [
       look(START, unit('active', 10)),
       pushed(START + 50, unit('failed', 20)),
       look(START + 50, unit('activating', 1), 'b'),
@@ -67,27 +73,31 @@ describe('a pushed unit state', () => {
   });
 
   test('is not dated in the future after the clock was set back', () => {
-    const before = observe(empty, [
+    const before = applyObservations(empty, [
       look(START, unit('active', 10)),
       pushed(START + 3_600_000, unit('failed', 20)),
     ]);
-    const after = observe(before, [look(START - 1000, unit('failed', 20))]);
+    const after = applyObservations(before, [look(START - 1000, unit('failed', 20))]);
     const heard = [...(after.units.get(NODE)?.pushedMs?.values() ?? [])];
     expect(heard.every((atMs) => atMs <= START - 1000)).toBe(true);
-    expect(observe(after, [look(START, unit('failed', 20))]).units.get(NODE)?.pushedMs?.size ?? 0).toBe(0);
+    expect(
+      applyObservations(after, [look(START, unit('failed', 20))]).units.get(NODE)?.pushedMs?.size ?? 0,
+    ).toBe(0);
   });
 
   test('is ignored without a snapshot, and for a unit that is not watched', () => {
-    expect(observe(empty, [pushed(START, unit('failed', 20))])).toBe(empty);
-    const facts = observe(empty, [look(START, unit('active', 10))]);
-    expect(observe(facts, [pushed(START, { ...unit('failed', 20), unit: 'cron.service' })])).toBe(facts);
+    expect(applyObservations(empty, [pushed(START, unit('failed', 20))])).toBe(empty);
+    const facts = applyObservations(empty, [look(START, unit('active', 10))]);
+    expect(applyObservations(facts, [pushed(START, { ...unit('failed', 20), unit: 'cron.service' })])).toBe(
+      facts,
+    );
   });
 });
 
 describe('the pushed events of a node', () => {
   test('keep the newest log lines of each unit', () => {
     const lines = Array.from({ length: LOG_LINES_KEPT + 3 }, (_, index) => line(`line ${index}`));
-    const facts = observe(empty, [
+    const facts = applyObservations(empty, [
       { kind: 'log', node: NODE, lines: lines.slice(0, 10), dropped: 2 },
       { kind: 'log', node: NODE, lines: lines.slice(10), dropped: 1 },
     ]);
@@ -102,7 +112,7 @@ describe('the pushed events of a node', () => {
       return { kind: 'log', node: NODE, lines, dropped: 0, isBacklog };
     };
     const timesAfter = (...observations: readonly Observation[]) =>
-      observe(empty, observations)
+      applyObservations(empty, observations)
         .pushed.get(NODE)
         ?.logs.get(UNIT)
         ?.map(({ atMs }) => atMs);
@@ -111,7 +121,7 @@ describe('the pushed events of a node', () => {
   });
 
   test('keep the last job result of each unit and the state of each feed', () => {
-    const facts = observe(empty, [
+    const facts = applyObservations(empty, [
       { kind: 'job-end', node: NODE, end: { atMs: START, id: 1, unit: UNIT, result: 'dependency' } },
       { kind: 'job-end', node: NODE, end: { atMs: START, id: 2, unit: UNIT, result: 'done' } },
       { kind: 'feed', node: NODE, feed: 'bus', state: { state: 'live', sinceMs: START } },
@@ -123,6 +133,8 @@ describe('the pushed events of a node', () => {
   });
 
   test('are dropped when the node is not in the inventory', () => {
-    expect(observe(empty, [{ kind: 'log', node: 'elsewhere', lines: [line('x')], dropped: 0 }])).toBe(empty);
+    expect(
+      applyObservations(empty, [{ kind: 'log', node: 'elsewhere', lines: [line('x')], dropped: 0 }]),
+    ).toBe(empty);
   });
 });

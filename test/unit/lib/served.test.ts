@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { afterServed, createServed, servedMs } from '../../../src/lib/served.ts';
+import { activeTimeMs, afterActiveMs, createActiveClock } from '../../../src/lib/active-time.ts';
 
 /** Blocks this process, as a busy host does. */
 const sleepThrough = (ms: number): void => {
@@ -9,7 +9,7 @@ const sleepThrough = (ms: number): void => {
 describe('served time', () => {
   it('runs like normal time while the beats are on time', () => {
     let nowMs = 1000;
-    const served = createServed(() => nowMs);
+    const served = createActiveClock(() => nowMs);
     for (let beats = 0; beats < 20; beats += 1) {
       nowMs += 50;
       served.beat();
@@ -19,7 +19,7 @@ describe('served time', () => {
 
   it('stops when a beat is late, until the next beat', () => {
     let nowMs = 0;
-    const served = createServed(() => nowMs);
+    const served = createActiveClock(() => nowMs);
     nowMs = 40;
     expect(served.now()).toBe(40);
     nowMs = 3000;
@@ -33,9 +33,9 @@ describe('served time', () => {
 describe('a deadline', () => {
   it('does not count the time in which this process was blocked', async () => {
     let isOver = false;
-    const begunMs = servedMs();
+    const begunMs = activeTimeMs();
     const over = new Promise<void>((resolve) => {
-      afterServed(400, () => {
+      afterActiveMs(400, () => {
         isOver = true;
         resolve();
       });
@@ -46,16 +46,16 @@ describe('a deadline', () => {
     await new Promise((resolve) => setImmediate(resolve));
     expect(isOver).toBe(false);
     await over;
-    expect(servedMs() - begunMs).toBeGreaterThanOrEqual(398);
+    expect(activeTimeMs() - begunMs).toBeGreaterThanOrEqual(398);
   });
 
   it('is never reached after it was cancelled', async () => {
     let isOver = false;
-    const end = afterServed(5, () => {
+    const end = afterActiveMs(5, () => {
       isOver = true;
     });
     end();
-    await new Promise<void>((resolve) => void afterServed(30, resolve));
+    await new Promise<void>((resolve) => void afterActiveMs(30, resolve));
     expect(isOver).toBe(false);
   });
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { appendBatches, EMPTY_LOG, evictedOf, shedOf } from '../../../src/logs/buffer.ts';
-import type { LogBatch, LogBuffer, LogEntry, LogRow, NodeClock } from '../../../src/logs/model.ts';
+import { appendBatches, droppedLineCount, EMPTY_LOG, evictedRowCount } from '../../../src/logs/buffer.ts';
+import type { LogBatch, LogBuffer, LogEntry, LogRow, NodeClock } from '../../../src/logs/log-types.ts';
 
 const START_US = 1_700_000_000_000_000;
 const BOOT = 'a'.repeat(32);
@@ -84,7 +84,7 @@ describe('the merged log', () => {
       batch('n1', [entry('c', START_US + 2, { boot: other })], { shed: 7, gap: true }),
     ]);
     expect(words(all.rows)).toEqual(['a', '-- rebooted n1', 'b', '-- gap n1', '-- shed n1', 'c']);
-    expect(shedOf(all)).toBe(7);
+    expect(droppedLineCount(all)).toBe(7);
   });
 
   it('loses no lines of one node when another node floods it', () => {
@@ -92,7 +92,7 @@ describe('the merged log', () => {
     const flood = Array.from({ length: 100 }, (_, index) => entry(`f${index}`, START_US + 1 + index));
     const after = add(quiet, [batch('n2', flood)], 10);
     expect(words(after.rows)).toEqual(['keep', ...flood.slice(-10).map(({ line }) => line.text)]);
-    expect(evictedOf(after)).toBe(90);
+    expect(evictedRowCount(after)).toBe(90);
   });
 });
 
@@ -131,7 +131,7 @@ describe('any sequence of log batches', () => {
           const all = sent.get(node) ?? [];
           // The node's newest lines, without repeats or gaps, in the order in which they were written.
           expect(lines).toEqual(all.slice(all.length - lines.length));
-          expect(tally?.came ?? 0).toBe(all.length);
+          expect(tally?.accepted ?? 0).toBe(all.length);
           expect(all.length - lines.length).toBeLessThanOrEqual(tally?.evicted ?? 0);
           const seqs = own.map(({ seq }) => seq);
           expect(seqs).toEqual(seqs.toSorted((a, b) => a - b));
@@ -139,7 +139,7 @@ describe('any sequence of log batches', () => {
         const keys = buffer.rows.map(({ keyUs }) => keyUs);
         expect(keys).toEqual(keys.toSorted((a, b) => a - b));
         const shed = pieces.reduce((sum, piece) => sum + piece.shed, 0);
-        expect(shedOf(buffer)).toBe(shed);
+        expect(droppedLineCount(buffer)).toBe(shed);
       }),
     );
   });

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Span } from '../../../src/logs/episodes.ts';
-import { countLines, repeatingErrors, type Tally } from '../../../src/logs/error-tally.ts';
+import { countLines, type ErrorTally, repeatingErrors } from '../../../src/logs/error-tally.ts';
 
-const [MINUTE, HOUR, NOW] = [60, 3600, 200_000];
+const MINUTE = 60;
+const HOUR = 3600;
+const NOW = 200_000;
 const FULL = 'FATAL: sorry, too many clients already';
 
 /** A line every `everyS`, from `fromS` to `toS` seconds ago. */
@@ -19,8 +21,12 @@ const tallyOf = (
   lines: ReturnType<typeof logged>,
   knownS = 30 * HOUR,
   unread: readonly Span[] = [],
-): Tally => {
-  const tally = { series: new Map(), ordinary: new Map(), past: { fromMs: (NOW - knownS) * 1000, unread } };
+): ErrorTally => {
+  const tally = {
+    errorGroups: new Map(),
+    ordinaryGroups: new Map(),
+    past: { fromMs: (NOW - knownS) * 1000, unread },
+  };
   for (const line of lines.toSorted((one, other) => one.atMs - other.atMs))
     countLines(tally, [{ unit: 'db.service', priority: 6, from: 'unit', ...line }]);
   return tally;
@@ -98,7 +104,7 @@ test('does not take a time that was not read for a quiet one', () => {
 test('hears errors of which no two are alike, in bounded memory', () => {
   const tally = tallyOf(logged((at) => `${wordOf(at)} failed`, 100, 0, 0.01));
   expect(repeatingErrors(tally, NOW * 1000)).toMatchObject([{ isNew: true, perMinute: 6000 }]);
-  expect([...tally.series.values()].flatMap(({ bins }) => bins).length).toBeLessThan(200);
+  expect([...tally.errorGroups.values()].flatMap(({ bins }) => bins).length).toBeLessThan(200);
 });
 
 const CONNECT = 'ERROR the connection to the server of the shop has failed:';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { appendBatches, EMPTY_LOG } from '../../../src/logs/buffer.ts';
-import { fileEntries, recordable } from '../../../src/logs/file-lines.ts';
+import { fileEntries, redactLogLine } from '../../../src/logs/file-lines.ts';
 import { messageOf } from '../../../src/logs/message.ts';
 
 const AT = Date.parse('2026-12-09T18:01:02Z');
@@ -54,7 +54,7 @@ test.each([
   ['no entry for host "10.77.0.11"', 'no entry for host "10.77.0.11"'],
   ['cannot connect to 203.0.113.10:443. Is it up?', 'cannot connect to 203.0.113.10:443. Is it up?'],
 ])('records %s without its client', (text, expected) => {
-  expect(recordable({ unit: 'a.service', atMs: 0, priority: 3, from: 'unit', text }).text).toBe(expected);
+  expect(redactLogLine({ unit: 'a.service', atMs: 0, priority: 3, from: 'unit', text }).text).toBe(expected);
 });
 
 test('places the lines of a file among those of the journal that came before them, without copies', () => {

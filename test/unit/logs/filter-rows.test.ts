@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { filterRows, findRow, nextPriority, placesOf } from '../../../src/logs/filter-rows.ts';
-import type { LogRow } from '../../../src/logs/model.ts';
+import { filterRows, findRow, matchRanges, nextPriority } from '../../../src/logs/filter-rows.ts';
+import type { LogRow } from '../../../src/logs/log-types.ts';
 import { readableText, rowLine } from '../../../src/logs/text.ts';
 
 const line = (seq: number, text: string, priority = 6): LogRow => ({
@@ -67,12 +67,12 @@ describe('a log search', () => {
   });
 
   it('takes a text literally if it is no regular expression, and never throws', () => {
-    expect(placesOf('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
-    expect(placesOf('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
-    expect(placesOf('a != b', 'a != b')).toEqual([[0, 6]]);
+    expect(matchRanges('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
+    expect(matchRanges('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
+    expect(matchRanges('a != b', 'a != b')).toEqual([[0, 6]]);
     fc.assert(
       fc.property(fc.string({ maxLength: 8 }), fc.string(), (search, text) => {
-        for (const [start, end] of placesOf(text, search)) expect(end).toBeGreaterThan(start);
+        for (const [start, end] of matchRanges(text, search)) expect(end).toBeGreaterThan(start);
       }),
     );
   });

@@ -42,14 +42,19 @@ const STOPPED = { active: 'inactive', sub: 'dead', result: 'success', invocation
 describe('each known error', () => {
   it('has a message in this test', () => {
     const found = MESSAGES.map((text) =>
-      ERROR_PATTERNS.find(({ pattern, about }) => pattern.test(text) && (about?.test(text) ?? true)),
+      ERROR_PATTERNS.find(
+        ({ pattern, contextPattern }) => pattern.test(text) && (contextPattern?.test(text) ?? true),
+      ),
     );
     expect(found).toEqual(ERROR_PATTERNS);
     for (const text of MESSAGES) expect(knownLine([line(text, 'etcd.service', 'systemd')])).toBeDefined();
   });
 
   it('advises nothing that destroys, stops or opens up', () => {
-    const steps = ERROR_PATTERNS.flatMap(({ first, onFile }) => [first, onFile?.('/a', '1') ?? first]);
+    const steps = ERROR_PATTERNS.flatMap(({ remedy, remedyForFile }) => [
+      remedy,
+      remedyForFile?.('/a', '1') ?? remedy,
+    ]);
     const harmful =
       /\b(?:delet|remov|rm\b|empty|wip|eras|purg|reset|reinit|format|free|clear|drop|replac|stop|kill|trust|give|chmod|new member)/iu;
     expect(steps.filter((step) => harmful.test(step))).toEqual([]);
@@ -79,7 +84,7 @@ describe('each known error', () => {
     const looping = unit('db', { ...FAILED, ...worked, active: 'activating', sub: 'auto-restart' });
     for (const text of [...MESSAGES, 'db.service: Failed at step EXEC spawning /bin/x: No such file']) {
       expect(knownFailure(looping, [line(text)]) ?? {}).not.toHaveProperty('why');
-      expect(obstacleOf(looping, [line(text)])?.first ?? READ_LOG).toBe(READ_LOG);
+      expect(obstacleOf(looping, [line(text)])?.remedy ?? READ_LOG).toBe(READ_LOG);
       expect(obstacleOf(unit('db', { ...STOPPED, ...worked }), [line(text)])).toBeUndefined();
     }
   });
@@ -102,7 +107,7 @@ it.each([
 it.each([REMOVED, `2026-12-29 08:00:00.000000 E | etcdserver: ${REMOVED}`])(
   'takes "%s" only from etcd',
   (text) => {
-    expect(obstacleOf(unit('etcd', STOPPED), [line(text, 'etcd.service')])?.first).toContain('member list');
+    expect(obstacleOf(unit('etcd', STOPPED), [line(text, 'etcd.service')])?.remedy).toContain('member list');
     expect(obstacleOf(unit('patroni', STOPPED), [line(text, 'patroni.service')])).toBeUndefined();
   },
 );

@@ -12,7 +12,7 @@ import {
   withFileLines,
 } from '../../../src/logs/new-lines.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
-import { agedLinesOf } from '../../../src/observe/systemd/log-samples.ts';
+import { agedLinesOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../diagnose/world.ts';
 
@@ -36,7 +36,7 @@ const told = (
 ): Observation => ({
   kind: 'logSamples',
   node,
-  answer: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(read, unwell) }],
+  response: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(read, unwell) }],
 });
 
 const down = (facts: Partial<UnitFacts>): World => {
@@ -102,7 +102,7 @@ describe('a unit that fails at its start', () => {
     const failed = down({ ...FAILED, exitCode, invocation: run });
     const world = seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run })]);
     expect(logOf(world)).toContain(log);
-    expect(nextSteps(judged(world)).map(({ words }) => words)).toEqual([
+    expect(nextSteps(judged(world)).map(({ message }) => message)).toEqual([
       `${first}${first === READ_LOG ? '' : ':'} iam on node02`,
       restartStep('iam', 'node02'),
     ]);

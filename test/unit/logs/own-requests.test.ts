@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
+import {
+  AMBIGUOUS_HEALTH_PATHS,
+  createEchoFilter,
+  HEALTH_PATHS,
+  NONEXISTENT_PATH,
+} from '../../../src/logs/console-requests.ts';
 import { isError, reportsFailure } from '../../../src/logs/error-line.ts';
 import { sampleOf } from '../../../src/logs/new-lines.ts';
-import { createEchoFilter, HEALTH_PATHS, NO_PAGE, VAGUE_PATHS } from '../../../src/logs/own-requests.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 
 const linesOf = (texts: readonly string[], fromMs = 0, unit = 'site.service'): LogLine[] =>
@@ -13,7 +18,7 @@ const CLIENT = '10.77.0.1 - - [29/Dec/2026 07:49:38]';
 const access = (path: string, status: number) => `${CLIENT} "GET ${path} HTTP/1.1" ${status} -`;
 const NOT_FOUND = `${CLIENT} code 404, message File not found`;
 const python = (path: string) => [NOT_FOUND, access(path, 404)];
-const PATHS = [NO_PAGE, ...HEALTH_PATHS, ...VAGUE_PATHS];
+const PATHS = [NONEXISTENT_PATH, ...HEALTH_PATHS, ...AMBIGUOUS_HEALTH_PATHS];
 
 it.each<[string, (path: string) => readonly string[]]>([
   ['Python', python],
@@ -50,13 +55,13 @@ it.each([
   access('/health', 500),
   `${access('/cart', 500)} "not found" "plasmatop"`,
 ])('keeps %s while a client imitates the search around it', (error) => {
-  const forged = access(NO_PAGE, 404);
+  const forged = access(NONEXISTENT_PATH, 404);
   expect(errorsIn(createEchoFilter()(linesOf([forged, error, forged])))).toEqual([error]);
 });
 
 it('keeps the same errors if they are of other paths, another unit or another time', () => {
   const filter = createEchoFilter();
-  filter(linesOf(python(NO_PAGE)));
+  filter(linesOf(python(NONEXISTENT_PATH)));
   expect(errorsIn(filter(linesOf(python('/logo.png'), 10)))).toEqual([NOT_FOUND]);
   expect(errorsIn(filter(linesOf(python('/health'), 20, 'other.service')))).toEqual([NOT_FOUND]);
   expect(errorsIn(filter(linesOf(python('/health'), 60_000)))).toEqual([NOT_FOUND]);

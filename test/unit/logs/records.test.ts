@@ -9,7 +9,7 @@ import { countLines } from '../../../src/logs/error-tally.ts';
 import { messageOf } from '../../../src/logs/message.ts';
 import { filterRecords, recordsOf, withShortTraces } from '../../../src/logs/records.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
-import { parseJournalLine } from '../../../src/observe/systemd/journal-line.ts';
+import { parseJournalLine } from '../../../src/observe/journal/journal-line.ts';
 import { unit } from '../diagnose/world.ts';
 
 const output = (name: string): string =>
@@ -129,9 +129,9 @@ describe('a stack trace', () => {
   });
 
   it('counts as one error', () => {
-    const tally = { series: new Map(), ordinary: new Map() };
+    const tally = { errorGroups: new Map(), ordinaryGroups: new Map() };
     countLines(tally, logged(output('python-prefixed')));
-    expect([...tally.series.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
+    expect([...tally.errorGroups.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
   });
 
   it('of Go is quoted with its panic', () => {

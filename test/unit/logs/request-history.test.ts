@@ -29,11 +29,11 @@ const trafficIn = (history: ReturnType<typeof newRequestHistory>, ...phases: rea
 
 /** The failures as "PATH OUTCOME STANDING", without those of all paths together. */
 const failuresAfter = (...phases: readonly Phase[]): readonly string[] =>
-  trafficAfter(...phases).failures.flatMap(({ path, outcome, standing }) =>
-    path ? `${path} ${outcome} ${standing}` : [],
+  trafficAfter(...phases).failures.flatMap(({ path, outcome, novelty }) =>
+    path ? `${path} ${outcome} ${novelty}` : [],
   );
 const isNewAfter = (...phases: readonly Phase[]): boolean =>
-  trafficAfter(...phases).failures.some(({ standing }) => standing === 'new');
+  trafficAfter(...phases).failures.some(({ novelty }) => novelty === 'new');
 
 describe('server errors', () => {
   it('count in the share of errors, which slow requests do not', () => {
@@ -47,7 +47,7 @@ describe('server errors', () => {
     expect(traffic).toMatchObject({ perSecond: 3.2, failedShare: 0.25, workingPaths: ['/'] });
     const sinceMs = START + 13 * INTERVAL_MS;
     expect(traffic.failures).toContainEqual(
-      expect.objectContaining({ path: '/checkout', outcome: '502', standing: 'new', sinceMs }),
+      expect.objectContaining({ path: '/checkout', outcome: '502', novelty: 'new', sinceMs }),
     );
   });
 
@@ -93,7 +93,7 @@ describe('server errors', () => {
       }));
       addRequests(history, START + turn * INTERVAL_MS, requests);
       return trafficOf(history, START + turn * INTERVAL_MS).failures.filter(
-        ({ standing }) => standing === 'new',
+        ({ novelty }) => novelty === 'new',
       );
     });
     expect(alarms.flat()).toEqual([]);
@@ -183,14 +183,14 @@ it.each([
 ])('compares %j with an undated sample, if the dated lines show no healthy time', (counts, isNew) => {
   const history = newRequestHistory();
   addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
-  expect(trafficIn(history, [12, counts]).failures.some(({ standing }) => standing === 'new')).toBe(isNew);
+  expect(trafficIn(history, [12, counts]).failures.some(({ novelty }) => novelty === 'new')).toBe(isNew);
 });
 
 it('judges a very busy log by the moment that was read, and does not know when its failures began', () => {
   const history = newRequestHistory();
   addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
   expect(trafficIn(history, [1, { '/ 502': 3000 }]).failures[0]).toMatchObject({
-    standing: 'new',
+    novelty: 'new',
     mayBeOlder: true,
   });
 });

@@ -1,18 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { recentSudoActs, type SentAct } from '../../../src/act/audit/recent.ts';
+import { recentSudoActions, type SentCommands } from '../../../src/act/audit/recent-actions.ts';
 import { parseRecords } from '../../../src/logs/journal-record.ts';
-import { namesUnit, parseSudoActs, type SudoAct } from '../../../src/logs/sudo-acts.ts';
+import { type LoggedSudoCommand, namesUnit, parseSudoUnitCommands } from '../../../src/logs/sudo-commands.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../act/world.ts';
 
-const actsIn = (stdout: string, node: string, time?: Parameters<typeof parseSudoActs>[2]) =>
-  parseSudoActs(parseRecords(stdout), node, time);
+const actsIn = (stdout: string, node: string, time?: Parameters<typeof parseSudoUnitCommands>[2]) =>
+  parseSudoUnitCommands(parseRecords(stdout), node, time);
 
 /** What a message of sudo did, without its node and time. */
 const actIn = (MESSAGE: string) => {
-  const [act] = parseSudoActs([{ atMs: 0, atUs: 0, fields: { SYSLOG_IDENTIFIER: 'sudo', MESSAGE } }], '');
-  return act && { user: act.user, words: act.words, verb: act.verb, units: act.units };
+  const [act] = parseSudoUnitCommands(
+    [{ atMs: 0, atUs: 0, fields: { SYSLOG_IDENTIFIER: 'sudo', MESSAGE } }],
+    '',
+  );
+  return act && { user: act.user, argv: act.argv, verb: act.verb, units: act.units };
 };
 
 const WALL_MS = 1_700_000_000_000;
@@ -38,7 +41,7 @@ describe("sudo's log message", () => {
   it('names the user, the systemctl command and its units', () => {
     expect(actIn(said('/usr/bin/systemctl restart chainfire'))).toEqual({
       user: 'alice',
-      words: ['systemctl', 'restart', 'chainfire'],
+      argv: ['systemctl', 'restart', 'chainfire'],
       verb: 'restart',
       units: ['chainfire.service'],
     });
@@ -150,13 +153,15 @@ describe('recent sudo actions of others', () => {
     instance: 'fiberlb@node02',
     sudo: true,
   });
-  const act = (command: string, more: Partial<SudoAct> = {}): SudoAct => {
+  const act = (command: string, more: Partial<LoggedSudoCommand> = {}): LoggedSudoCommand => {
     const found = actIn(said(command));
     if (found === undefined) throw new Error(command);
     return { node: 'node02', atMs: WALL_MS - 60_000, ...found, ...more };
   };
-  const recent = (acts: readonly SudoAct[], sent: readonly SentAct[] = []): readonly string[] =>
-    recentSudoActs(acts, sent, [plan], WALL_MS).map(({ text }) => text);
+  const recent = (
+    acts: readonly LoggedSudoCommand[],
+    sent: readonly SentCommands[] = [],
+  ): readonly string[] => recentSudoActions(acts, sent, [plan], WALL_MS).map(({ text }) => text);
 
   it('include actions on the same unit and on the whole node', () => {
     expect(recent([act('/bin/systemctl restart iam fiberlb')])).toEqual([
@@ -202,7 +207,7 @@ describe('recent sudo actions of others', () => {
 
   it('exclude a command that a console sent at the same time', () => {
     const ours = act('/usr/bin/systemctl restart -- fiberlb.service');
-    const sent: SentAct = { node: 'node02', atMs: ours.atMs - 2000, commands: plan.commands };
+    const sent: SentCommands = { node: 'node02', atMs: ours.atMs - 2000, commands: plan.commands };
     expect(recent([ours], [sent])).toEqual([]);
     expect(recent([ours], [{ ...sent, node: 'node01' }])).toHaveLength(1);
     expect(recent([ours], [{ ...sent, atMs: ours.atMs - 60_000 }])).toHaveLength(1);

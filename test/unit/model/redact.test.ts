@@ -6,12 +6,12 @@ import { fileEntries } from '../../../src/logs/file-lines.ts';
 import { redact } from '../../../src/model/text/redact.ts';
 import { sanitiseMessage } from '../../../src/model/text/sanitise.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
-import { lineValues, scalarFields } from '../../../src/observe/checks/http-answer.ts';
-import { readActivity } from '../../../src/observe/systemd/activity.ts';
-import { parseJournalLine } from '../../../src/observe/systemd/journal-line.ts';
-import type { NodeShell } from '../../../src/observe/systemd/shell.ts';
-import { parseShow } from '../../../src/observe/systemd/show.ts';
-import { askUnitList } from '../../../src/observe/systemd/unit-list.ts';
+import { lineValues, scalarFields } from '../../../src/observe/checks/http-response.ts';
+import type { NodeShell } from '../../../src/observe/collect/shell.ts';
+import { readActivity } from '../../../src/observe/host/activity.ts';
+import { parseJournalLine } from '../../../src/observe/journal/journal-line.ts';
+import { parseShow } from '../../../src/observe/systemd/unit-facts.ts';
+import { readUnitList } from '../../../src/observe/systemd/unit-list.ts';
 import { NAMED_FORMS, UNNAMED_FORMS } from './secret-forms.ts';
 
 const redacted = (text: string): string => sanitiseMessage(text, 2000);
@@ -199,7 +199,7 @@ describe('a password in a URL', () => {
   it('does not enter with the output of a check', () => {
     const spec = { run: ['check'], exit: [0] } as unknown as Parameters<typeof readCommand>[0];
     expect(readCommand(spec, 1, '', line)).toMatchObject({
-      answer: { body: clean },
+      response: { body: clean },
       failure: { detail: clean },
     });
   });
@@ -229,7 +229,7 @@ describe('a secret from a node', () => {
     const list = ['run-1.service loaded active running'];
     const details = ['Id=run-1.service', `Description=${command}`, 'MemoryCurrent=1'];
     const parts = async () => ({ ran: { ok: true }, parts: { list, details } });
-    const { units } = await askUnitList({ shell: { parts } as unknown as NodeShell, clock: systemClock });
+    const { units } = await readUnitList({ shell: { parts } as unknown as NodeShell, clock: systemClock });
     expect(units[0]?.description).toBe(clean);
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { partsOf, refOf } from '../../../src/model/resource-ref.ts';
+import { parseResourceRef, splitInstanceId } from '../../../src/model/resource-ref.ts';
 import { subjectOf, targetOf } from '../../../src/state/subjects.ts';
 
 describe('a row id', () => {
@@ -13,7 +13,7 @@ describe('a row id', () => {
     ['instance:chainfire', undefined],
     ['', undefined],
   ])('is parsed into a resource reference, if it names one: %s', (id, ref) => {
-    expect(refOf(id)).toEqual(ref);
+    expect(parseResourceRef(id)).toEqual(ref);
   });
 
   test('converts to an action target and back', () => {
@@ -26,6 +26,6 @@ describe('a row id', () => {
 });
 
 test('an id without an @ has a name but no node', () => {
-  expect(partsOf('chainfire@node02')).toEqual({ name: 'chainfire', node: 'node02' });
-  expect(partsOf('node02')).toEqual({ name: 'node02', node: '' });
+  expect(splitInstanceId('chainfire@node02')).toEqual({ name: 'chainfire', node: 'node02' });
+  expect(splitInstanceId('node02')).toEqual({ name: 'node02', node: '' });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isUp, phaseOf } from '../../../src/model/unit.ts';
+import { isUp, phaseOf } from '../../../src/model/unit-state.ts';
 
 test.each([
   ['active', 'running', 'running', true],

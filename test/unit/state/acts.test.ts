@@ -1,9 +1,9 @@
 /** What operators did, among the changes of the events view. */
 
 import { expect, test } from 'vitest';
-import type { AuditEntry } from '../../../src/act/audit/model.ts';
-import { isAct } from '../../../src/history/incident/act-events.ts';
-import { type Act, actsOf } from '../../../src/history/incident/acts.ts';
+import type { AuditEntry } from '../../../src/act/audit/records.ts';
+import { isOperatorActionEvent } from '../../../src/history/incident/action-events.ts';
+import { type OperatorAction, operatorActionsOf } from '../../../src/history/incident/operator-actions.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { rowText } from '../../../src/state/row-text.ts';
 import { eventRowsOf, selectedSubject } from '../../../src/state/rows.ts';
@@ -11,9 +11,9 @@ import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const act = (id: string, agoMs: number, more: Partial<Act> = {}): Act => ({
-  ...{ id, atMs: NOW_MS - agoMs, who: 'mara' },
-  ...{ what: 'restart iam@node02', verb: 'restart', targets: ['iam@node02'], ...more },
+const act = (id: string, agoMs: number, more: Partial<OperatorAction> = {}): OperatorAction => ({
+  ...{ id, atMs: NOW_MS - agoMs, operator: 'mara' },
+  ...{ description: 'restart iam@node02', verb: 'restart', targets: ['iam@node02'], ...more },
 });
 const end = (detail: string, outcome = 'done') => ({ atMs: NOW_MS, outcome, detail });
 
@@ -21,12 +21,13 @@ const openEvents = () => {
   const store = sampleStore('quorum-lost');
   store.dispatch({ kind: 'command', command: 'view-events' });
   const rows = () => eventRowsOf(store.getState());
-  const acts = () => rows().flatMap((row) => (isAct(row) ? [`${row.act.what} ${row.reason}`] : []));
-  return { store, rows, acts };
+  const operatorActions = () =>
+    rows().flatMap((row) => (isOperatorActionEvent(row) ? [`${row.action.description} ${row.reason}`] : []));
+  return { store, rows, operatorActions };
 };
 
 test('each act has one row, in the order of time, with who did it and how it ended', () => {
-  const { store, rows, acts } = openEvents();
+  const { store, rows, operatorActions } = openEvents();
   const { cluster } = store.getState();
   const changes = rows().length;
   const plan = planRestart({
@@ -34,12 +35,12 @@ test('each act has one row, in the order of time, with who did it and how it end
     cluster,
     sudo: true,
   });
-  const action = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: NOW_MS - 1 } as const;
+  const action = { id: 'own', plan, phase: 'watching', message: '', startedAtMs: NOW_MS - 1 } as const;
   store.dispatch({ kind: 'action', action });
   store.dispatch({
     kind: 'loaded',
     data: {
-      earlierActs: [
+      earlierActions: [
         act('own', 1, { end: end('from the audit') }),
         act('rollout', 7_200_000, { targets: ['iam@node02', 'iam@node03'], end: end('2 of 2', 'failed') }),
         act('step', 7_200_000, { partOf: 'rollout' }),
@@ -47,9 +48,9 @@ test('each act has one row, in the order of time, with who did it and how it end
       ],
     },
   });
-  const byHand = act('hand', 7_100_000, { who: 'alice with sudo on the node', isManual: true });
-  store.dispatch({ kind: 'loaded', data: { manualActs: [byHand] } });
-  expect(acts()).toEqual([
+  const byHand = act('hand', 7_100_000, { operator: 'alice with sudo on the node', isManual: true });
+  store.dispatch({ kind: 'loaded', data: { manualActions: [byHand] } });
+  expect(operatorActions()).toEqual([
     'restart chainfire@node02 runs, by this console',
     'restart iam@node02 by alice with sudo on the node',
     'restart iam@node02 failed, by mara: restart iam@node02: 2 of 2',
@@ -64,20 +65,20 @@ test('each act has one row, in the order of time, with who did it and how it end
 });
 
 test('the filter finds it, it can be copied, and enter opens what it was done to', () => {
-  const { store, rows, acts } = openEvents();
+  const { store, rows, operatorActions } = openEvents();
   const targets = ['iam-initial-setup@node02'];
   store.dispatch({
     kind: 'loaded',
     data: {
-      manualActs: [
+      manualActions: [
         act('iam', 5000),
-        act('step', 9000, { what: `rerun ${targets[0]}`, verb: 'rerun', targets }),
-        act('other', 9001, { what: 'restart rsyslog@node02', targets: ['rsyslog@node02'] }),
+        act('step', 9000, { description: `rerun ${targets[0]}`, verb: 'rerun', targets }),
+        act('other', 9001, { description: 'restart rsyslog@node02', targets: ['rsyslog@node02'] }),
       ],
     },
   });
   for (const key of ['/', ...'mara', 'enter']) press(store, [key]);
-  expect(acts()).toHaveLength(3);
+  expect(operatorActions()).toHaveLength(3);
   expect(rows()).toHaveLength(3);
   store.dispatch({ kind: 'command', command: 'move-first' });
   expect(selectedSubject(store.getState())).toBe('instance:iam@node02');
@@ -91,7 +92,7 @@ test('the filter finds it, it can be copied, and enter opens what it was done to
 test('a fix is named by its object, and not by a list of instances and their nodes', () => {
   const targets = ['iam@node02', 'iam@node03', 'node02', 'node03'];
   const entry: Partial<AuditEntry> = { verb: 'fix', user: { name: 'mara' }, target: 'the cluster', targets };
-  expect(actsOf([entry as AuditEntry], [], [])[0]?.what).toBe('fix the cluster');
+  expect(operatorActionsOf([entry as AuditEntry], [], [])[0]?.description).toBe('fix the cluster');
 });
 
 test('a job of systemd stands above the events', () => {

@@ -46,8 +46,8 @@ describe('a new configuration', () => {
     const { facts, ui, cluster: judged } = store.getState();
     expect(ui.marks.size).toBe(0);
     expect(judged.nodes.has('node03')).toBe(false);
-    expect([...facts.links.keys()]).toEqual(['node01', 'node02']);
-    expect(facts.links.get('node02')).toEqual({ state: 'none' });
+    expect([...facts.connections.keys()]).toEqual(['node01', 'node02']);
+    expect(facts.connections.get('node02')).toEqual({ state: 'none' });
     expect(facts.units.has('node02')).toBe(false);
     expect(facts.units.has('node01')).toBe(true);
     const history = (id: string): number => facts.checks.get(id as never)?.history.length ?? -1;
@@ -67,11 +67,11 @@ describe('a new configuration', () => {
         nowMs,
         observations: inventory.nodes.flatMap(({ name }) => observations(name)),
       });
-    const readLogs = () => observe((node) => [{ kind: 'logErrors', node, answer: { errors: [] } }]);
+    const readLogs = () => observe((node) => [{ kind: 'logErrors', node, response: { errors: [] } }]);
     const verdict = () => store.getState().cluster.headline.verdict;
     observe((node) => [
       { kind: 'feed', node, feed: 'journal', state: { state: 'live', sinceMs: nowMs } },
-      { kind: 'traffic', node, answer: [] },
+      { kind: 'traffic', node, response: [] },
     ]);
     readLogs();
     expect(verdict()).toBe('ok');
@@ -98,18 +98,18 @@ describe('a new configuration', () => {
     const row = selectedRow(store.getState());
     configure(store, { inventory: sampleInventory(5) });
     expect(selectedRow(store.getState())).toBe(row);
-    expect(store.getState().held).toBeUndefined();
+    expect(store.getState().pausedData).toBeUndefined();
   });
 
   it('changes neither facts nor verdicts when only its appearance differs', () => {
     const store = sampleStore('healthy');
     run(store, 'pause');
-    const { facts, cluster, options, held } = store.getState();
+    const { facts, cluster, options, pausedData } = store.getState();
     const mode = { ...store.getState().mode, banner: 'LAB' };
     configure(store, { mode, options: { ...options } });
     expect(store.getState().mode.banner).toBe('LAB');
     expect(store.getState().facts).toBe(facts);
     expect(store.getState().cluster.instances).toBe(cluster.instances);
-    expect(store.getState().held).toBe(held);
+    expect(store.getState().pausedData).toBe(pausedData);
   });
 });

@@ -117,7 +117,7 @@ describe('a dialog that requires a reason', () => {
     expect(sent()).toEqual([]);
     sayYes(store);
     expect(sent()).toEqual([{ kind: 'shell', node: 'node01', reason: 'look at the disk' }]);
-    expect(store.getState().ui).toMatchObject({ dialog: undefined, away: true });
+    expect(store.getState().ui).toMatchObject({ dialog: undefined, isTerminalHandedOver: true });
   });
 });
 
@@ -141,7 +141,7 @@ describe('a refused dialog', () => {
       for (const chord of ['2', 'l', ' ', 'j', ' ', 'j', ' ', 'r']) press(store, [chord]);
       const { dialog } = store.getState().ui;
       if (dialog?.kind !== 'confirm') throw new Error('no dialog');
-      expect(dialog.plan.typed).toBeDefined();
+      expect(dialog.plan.confirmationText).toBeDefined();
       expect(dialog.plan.refusals.length).toBeGreaterThan(0);
       press(store, ['y']);
       expect(store.getState().ui.dialog).toBeDefined();

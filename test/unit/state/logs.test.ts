@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { LogRequest, LogRow } from '../../../src/logs/model.ts';
+import type { LogRequest, LogRow } from '../../../src/logs/log-types.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { availability, type Command, liveBindings } from '../../../src/state/keys/bindings.ts';
-import { footIndex, type LogsState, logRows, newSince } from '../../../src/state/logs/state.ts';
+import { bottomRowIndex, type LogsState, linesSincePause, logRows } from '../../../src/state/logs/state.ts';
 import { logSubjectOf } from '../../../src/state/logs/subject.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
@@ -28,7 +28,7 @@ const texts = (rows: readonly LogRow[]): readonly string[] =>
   rows.map((row) => (row.kind === 'line' ? row.line.text : row.mark.kind));
 const footText = (store: AppStore): string | undefined => {
   const logs = logsOf(store);
-  return texts(logRows(logs))[footIndex(logs) - 1];
+  return texts(logRows(logs))[bottomRowIndex(logs) - 1];
 };
 
 /** Opens the log of chainfire with `count` lines of node01. A page has 21 rows here. */
@@ -82,7 +82,7 @@ describe('the log of the selected row', () => {
     const subject = logSubjectOf(store.getState());
     if (typeof subject === 'string') throw new Error(subject);
     expect(subject.parts).toHaveLength(32);
-    expect(subject.without).toHaveLength(168);
+    expect(subject.skippedNodes).toHaveLength(168);
     expect(subject.why).toBe('more than 32 at once are not followed');
   });
 
@@ -116,10 +116,10 @@ describe('scrolling in a log', () => {
     expect(footText(store)).toBe('line 99');
     hearLogs(store, [{ node: 'node02', entries: [logEntry(5000, 'fresh')], shed: 0 }]);
     expect(footText(store)).toBe('line 99');
-    expect(newSince(logsOf(store))).toBe(1);
+    expect(linesSincePause(logsOf(store))).toBe(1);
     send(store, 'move-last');
     expect(footText(store)).toBe('fresh');
-    expect(logsOf(store).held).toBeUndefined();
+    expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
   it('keeps the screen still while new lines push the shown ones out of the buffer', () => {
@@ -168,8 +168,8 @@ describe('a search in a log', () => {
     send(store, 'search-keep');
   };
   const foundText = (store: AppStore): string | undefined => {
-    const { buffer, found } = logsOf(store);
-    const row = buffer.rows.find(({ seq }) => seq === found);
+    const { buffer, matchSeq } = logsOf(store);
+    const row = buffer.rows.find(({ seq }) => seq === matchSeq);
     return row?.kind === 'line' ? row.line.text : undefined;
   };
 
@@ -183,16 +183,16 @@ describe('a search in a log', () => {
     expect(foundText(store)).toBe('line 39');
     expect(store.getState().ui.notice?.text).toBe('No line below matches LINE 3');
     const logs = logsOf(store);
-    const at = logRows(logs).findIndex(({ seq }) => seq === logs.found);
-    expect(footIndex(logs) - at).toBeGreaterThan(0);
-    expect(footIndex(logs) - at).toBeLessThanOrEqual(21);
+    const at = logRows(logs).findIndex(({ seq }) => seq === logs.matchSeq);
+    expect(bottomRowIndex(logs) - at).toBeGreaterThan(0);
+    expect(bottomRowIndex(logs) - at).toBeLessThanOrEqual(21);
   });
 
   it('says when no line matches, and does not scroll', () => {
     const { store } = withLines();
     typed(store, 'zebra');
     expect(store.getState().ui.notice?.text).toBe('No line matches zebra');
-    expect(logsOf(store).held).toBeUndefined();
+    expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
   it('can hide all other lines until it is dropped', () => {

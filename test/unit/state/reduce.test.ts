@@ -9,7 +9,7 @@ import type { Command } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { EVENTS_KEPT, reduce } from '../../../src/state/reduce.ts';
 import { rowIds, selectedRow } from '../../../src/state/rows.ts';
-import { type AppState, shown, topFrame } from '../../../src/state/state.ts';
+import { type AppState, displayedData, topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { cases, deepTest } from '../../helpers/cases.ts';
 import { choose } from '../../helpers/keys.ts';
@@ -47,7 +47,7 @@ const jobOf = (store: AppStore, change: Partial<Action>): Action => {
     instance: 'iam@node02',
     sudo: true,
   });
-  return { id: '7', plan, phase: 'running', startedAtMs: NOW_MS, words: 'running', ...change };
+  return { id: '7', plan, phase: 'running', startedAtMs: NOW_MS, message: 'running', ...change };
 };
 
 describe('new observations', () => {
@@ -81,15 +81,15 @@ describe('new observations', () => {
   it('are still judged behind a paused screen', () => {
     const store = sampleStore('healthy');
     commands(store, 'pause');
-    const held = shown(store.getState());
+    const held = displayedData(store.getState());
     observing(store, (service) => service === 'iam', NOW_MS + 1000);
     observing(store, (service) => service === 'iam', NOW_MS + 3000);
     const state = store.getState();
-    expect(shown(state)).toBe(held);
-    expect(shown(state).cluster.services.get('iam')?.verdict).toBe('ok');
+    expect(displayedData(state)).toBe(held);
+    expect(displayedData(state).cluster.services.get('iam')?.verdict).toBe('ok');
     expect(state.cluster.services.get('iam')?.verdict).toBe('down');
     commands(store, 'pause');
-    expect(shown(store.getState()).cluster.services.get('iam')?.verdict).toBe('down');
+    expect(displayedData(store.getState()).cluster.services.get('iam')?.verdict).toBe('down');
   });
 });
 
@@ -265,7 +265,7 @@ describe('time in which this process could not run', () => {
     });
     expect(store.getState().cluster).toMatchObject({ counts: { ok: 0, unknown: 27 }, causes: [] });
     // A single long sleep that is over needs no message.
-    expect(store.getState().cluster.headline.here).toBeUndefined();
+    expect(store.getState().cluster.headline.localProblem).toBeUndefined();
   });
 
   it('is added to the headline while there is much of it, and hides nothing', () => {
@@ -274,7 +274,7 @@ describe('time in which this process could not run', () => {
     store.dispatch({ kind: 'tick', nowMs: NOW_MS, load: lost });
     expect(store.getState().cluster.headline).toEqual({
       ...before,
-      here: 'Local host is too busy: each node is checked every 6 s.',
+      localProblem: 'Local host is too busy: each node is checked every 6 s.',
     });
     store.dispatch({
       kind: 'tick',
@@ -296,11 +296,11 @@ describe('actions', () => {
 
   it('stay on the screen until the operator has acknowledged their outcome', () => {
     const store = sampleStore('healthy');
-    const told = (): readonly string[] => openRollouts(store.getState()).map(({ words }) => words);
+    const told = (): readonly string[] => openRollouts(store.getState()).map(({ message }) => message);
     store.dispatch({ kind: 'action', action: jobOf(store, {}) });
     commands(store, 'back', 'view-events', 'view-tree');
     expect(told()).toEqual(['running']);
-    const ended = jobOf(store, { phase: 'done', outcome: 'succeeded', words: 'recovered in 6 s' });
+    const ended = jobOf(store, { phase: 'done', outcome: 'succeeded', message: 'recovered in 6 s' });
     store.dispatch({ kind: 'action', action: ended });
     store.dispatch({ kind: 'tick', nowMs: NOW_MS + 3_600_000 });
     commands(store, 'open', 'back', 'move-down');
@@ -323,7 +323,7 @@ describe('actions', () => {
     choose(store, 'cancel');
     expect(effects).toEqual([]);
     sayYes(store);
-    expect(effects).toEqual([{ kind: 'steer-rollout', id: '7', how: 'abort' }]);
+    expect(effects).toEqual([{ kind: 'control-rollout', id: '7', how: 'abort' }]);
     store.dispatch({ kind: 'action', action: jobOf(store, { outcome: 'cancelled', phase: 'done' }) });
     choose(store, 'cancel');
     expect(effects).toHaveLength(1);

@@ -69,11 +69,11 @@ describe('the target of an action', () => {
     press(store, ['r']);
     expect(store.getState().ui.dialog).toMatchObject({
       plan: { targets: [instanceTarget('flashdns@node02')] },
-      chosen: 'the only one of 3 that is degraded',
+      targetNote: 'the only one of 3 that is degraded',
     });
     press(store, ['esc']);
     press(store, ['l', 'l', 'j', 'r']);
-    expect(store.getState().ui.dialog).not.toHaveProperty('chosen');
+    expect(store.getState().ui.dialog).not.toHaveProperty('targetNote');
   });
 });
 

@@ -29,7 +29,7 @@ const begun = (store: AppStore, change: Partial<Rollout> = {}): Rollout => {
     state: 'gate',
     steps,
     startedAtMs: 0,
-    words: 'w',
+    message: 'w',
     ...change,
   };
   store.dispatch({ kind: 'rollout', rollout });
@@ -115,9 +115,9 @@ describe('a running rollout', () => {
     const store = sampleStore('healthy');
     const rollout = begun(store);
     const steered: string[] = [];
-    store.onEffect((effect) => effect.kind === 'steer-rollout' && steered.push(effect.how));
+    store.onEffect((effect) => effect.kind === 'control-rollout' && steered.push(effect.how));
     press(store, ['p']);
-    store.dispatch({ kind: 'rollout', rollout: { ...rollout, asked: 'pause', state: 'paused' } });
+    store.dispatch({ kind: 'rollout', rollout: { ...rollout, pendingRequest: 'pause', state: 'paused' } });
     press(store, ['p']);
     // Resuming sends commands, so a letter alone is not enough.
     expect(steered).toEqual(['pause']);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { follow, locate, parentOf } from '../../../src/state/selection.ts';
+import { cursorIndex, parentOf, scrollToShow } from '../../../src/state/selection.ts';
 
 const names = ['chainfire', 'flaredb', 'iam', 'novanet'];
 const nodes = ['node01', 'node02', 'node03'];
@@ -12,7 +12,7 @@ describe('the cursor', () => {
   it('is always on a row when there is one', () => {
     fc.assert(
       fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
-        const at = locate(ids, { id, index });
+        const at = cursorIndex(ids, { id, index });
         if (ids.length === 0) return at === -1;
         return at >= 0 && at < ids.length;
       }),
@@ -23,7 +23,7 @@ describe('the cursor', () => {
     fc.assert(
       fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
         fc.pre(ids.includes(id));
-        return ids[locate(ids, { id, index })] === id;
+        return ids[cursorIndex(ids, { id, index })] === id;
       }),
     );
   });
@@ -33,14 +33,14 @@ describe('the cursor', () => {
       fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
         const parent = parentOf(id);
         fc.pre(!ids.includes(id) && parent !== undefined && ids.includes(parent));
-        return ids[locate(ids, { id, index })] === parent;
+        return ids[cursorIndex(ids, { id, index })] === parent;
       }),
     );
   });
 
   it('starts below the heading of a level', () => {
-    expect(locate(['level:1', 'service:chainfire'], undefined)).toBe(1);
-    expect(locate(['level:1'], undefined)).toBe(0);
+    expect(cursorIndex(['level:1', 'service:chainfire'], undefined)).toBe(1);
+    expect(cursorIndex(['level:1'], undefined)).toBe(0);
   });
 });
 
@@ -56,7 +56,7 @@ describe('the scroll position', () => {
     fc.assert(
       fc.property(...args, (scroll, index, height, extra) => {
         const count = index + 1 + extra;
-        const top = follow(scroll, index, height, count);
+        const top = scrollToShow(scroll, index, height, count);
         expect(top).toBeLessThanOrEqual(index);
         expect(top + height).toBeGreaterThan(index);
         expect(top).toBeGreaterThanOrEqual(0);
@@ -69,8 +69,8 @@ describe('the scroll position', () => {
     fc.assert(
       fc.property(...args, (scroll, index, height, extra) => {
         const count = index + 1 + extra;
-        const top = follow(scroll, index, height, count);
-        return follow(top, index, height, count) === top;
+        const top = scrollToShow(scroll, index, height, count);
+        return scrollToShow(top, index, height, count) === top;
       }),
     );
   });

@@ -33,8 +33,12 @@ describe('a shell', () => {
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
     press(store, ['2']);
-    const links = { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: 0 } } as const;
-    store.dispatch({ kind: 'observed', observations: [links], nowMs: store.getState().nowMs });
+    const connections = {
+      kind: 'connection',
+      node: 'node01',
+      connection: { state: 'up', sinceMs: 0 },
+    } as const;
+    store.dispatch({ kind: 'observed', observations: [connections], nowMs: store.getState().nowMs });
     choose(store, 'shell');
     expect(effects).toEqual([]);
     sayYes(store);
@@ -49,8 +53,8 @@ describe('a shell', () => {
     const store = sampleStore('healthy');
     press(store, ['2']);
     const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
-    const link = { state: 'failed', sinceMs: 0, failure } as const;
-    const observations = [{ kind: 'link', node: 'node01', link }] as const;
+    const connection = { state: 'failed', sinceMs: 0, failure } as const;
+    const observations = [{ kind: 'connection', node: 'node01', connection }] as const;
     store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
     choose(store, 'shell');
     expect(store.getState().ui.notice).toMatchObject({

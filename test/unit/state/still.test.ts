@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { AppEvent } from '../../../src/state/events.ts';
-import { nodesToWake } from '../../../src/state/poll-rate.ts';
+import { nodesAtFullRate } from '../../../src/state/poll-rate.ts';
 import { reduce } from '../../../src/state/reduce.ts';
-import { isStill } from '../../../src/state/still.ts';
+import { canSkipRender } from '../../../src/state/should-render.ts';
 import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });
@@ -25,7 +25,7 @@ it.each<[string, Situation, AppEvent, boolean]>([
   ],
 ])('%s', (_, situation, event, waits) => {
   const state = sampleStore(situation).getState();
-  expect(isStill(state, reduce(state, event).state)).toBe(waits);
+  expect(canSkipRender(state, reduce(state, event).state)).toBe(waits);
 });
 
 it('wakes the nodes of a warning only when it is new', () => {
@@ -33,6 +33,6 @@ it('wakes the nodes of a warning only when it is new', () => {
   const [cause] = sampleStore('quorum-lost').getState().cluster.findings;
   const findings = cause ? [{ ...cause, role: 'warning' as const, nodes: ['node02'] }] : [];
   const warned = { ...healthy, cluster: { ...healthy.cluster, findings } };
-  expect(nodesToWake(warned, healthy)).toEqual(['node02']);
-  expect(nodesToWake(warned, warned)).toEqual([]);
+  expect(nodesAtFullRate(warned, healthy)).toEqual(['node02']);
+  expect(nodesAtFullRate(warned, warned)).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** An observation at which the judge itself fails makes its node unknown, and nothing else. */
 import { expect, it } from 'vitest';
 import { checkSchema } from '../../../src/config/topology/schema.ts';
-import { readAnswer } from '../../../src/facts/answer.ts';
+import { interpretResponse } from '../../../src/facts/health-response.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
 import { createStoreFrom, dispatchObserved } from '../../../src/state/store.ts';
 import { failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
@@ -34,7 +34,7 @@ const setUp = () => {
 
 it('makes the instance of such a result unknown, says why, and judges the others', () => {
   const { store, probe, verdicts, down } = setUp();
-  const odd = probe('iam@node02', (last) => trap({ ...last, atMs: nowMs }, 'answer'));
+  const odd = probe('iam@node02', (last) => trap({ ...last, atMs: nowMs }, 'response'));
   const judged = dispatchObserved(store, [...down, ...odd, ...down], { nowMs });
   expect(verdicts()).toEqual(['iam@node02 unknown', 'k8shost@node01 down']);
   const detail = 'its answer could not be read: out of range';
@@ -55,6 +55,8 @@ it('leaves out such a snapshot, says so, and judges the others', () => {
 it.each(['constructor', '__proto__', 'toString'])('takes %s for a word without a role', (word) => {
   const fields = [{ name: 'leads', role: 'raft', roles: { 1: 'leader' } }];
   const spec = checkSchema.parse({ id: 'role', kind: 'http', port: 1, fields });
-  const answer = { kind: 'http', status: 200, body: '', json: { leads: word } } as const;
-  expect(readAnswer(spec, { ok: true, atMs: 0, phases: { totalMs: 1 }, answer }).raft).toBeUndefined();
+  const response = { kind: 'http', status: 200, body: '', json: { leads: word } } as const;
+  expect(
+    interpretResponse(spec, { ok: true, atMs: 0, phases: { totalMs: 1 }, response }).raft,
+  ).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 /** Tests the report on the newest action at the bottom of the screen. */
 import { expect, it } from 'vitest';
 import type { Action } from '../../../src/model/action.ts';
-import { hasActionStatus } from '../../../src/views/actions/action-list.ts';
+import { hasActionStatus } from '../../../src/views/actions/rollout-summary.ts';
 import { ActionStatus } from '../../../src/views/frame/status-lines.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';
@@ -19,7 +19,7 @@ const storeWith = (change: Partial<Action>) => {
     plan,
     phase: 'running',
     startedAtMs: NOW_MS - 24_000,
-    words: 'ssh',
+    message: 'ssh',
     ...change,
   };
   store.dispatch({ kind: 'action', action });
@@ -36,8 +36,8 @@ it('has the words in the rule if they fit whole, and below it otherwise', () => 
 });
 
 it('gives a long outcome three rows', () => {
-  const words = 'no leader '.repeat(40).trim();
-  const state = storeWith({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, words }).getState();
+  const message = 'no leader '.repeat(40).trim();
+  const state = storeWith({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, message }).getState();
   const row = expect.stringMatching(/^ {3}(?:no|leader) /u);
   expect(textOf(<ActionStatus />, state).split('\n')).toEqual([
     expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 details ─$/u),

@@ -22,7 +22,7 @@ it.each(['UP', 'DOWN'])('has the same columns at every width while a server is %
     ok: true,
     atMs: NOW_MS,
     phases: { totalMs: 1 },
-    answer: { kind: 'http', status: 200, body: '', servers },
+    response: { kind: 'http', status: 200, body: '', servers },
   } as const;
   const check = instances[0]?.checks[0]?.id ?? expect.unreachable();
   store.dispatch({ kind: 'observed', observations: [{ kind: 'probe', check, result }], nowMs: NOW_MS });

@@ -9,7 +9,7 @@ import type { Command } from '../../../src/state/keys/bindings.ts';
 import { withUi } from '../../../src/state/outcome.ts';
 import { createStoreFrom } from '../../../src/state/store.ts';
 import { Confirm } from '../../../src/views/confirm/confirm.tsx';
-import { sayDialog } from '../../../src/views/screen-reader/say-view.tsx';
+import { describeDialog } from '../../../src/views/screen-reader/describe-view.tsx';
 import { width } from '../../../src/views/text.ts';
 import { cases } from '../../helpers/cases.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
@@ -58,7 +58,7 @@ describe('a confirmation', () => {
           // The text as it is read: joined across rows, without the border.
           const text = shown.replace(/[│|\s]+/gu, ' ');
           expect(text).toContain('node01$ sudo -n systemctl restart -- chainfire.service');
-          expect(text).toMatch(dialog.plan.typed === undefined ? /on node01\?/u : /to continue:/u);
+          expect(text).toMatch(dialog.plan.confirmationText === undefined ? /on node01\?/u : /to continue:/u);
           expect(text).toContain('alice restarted chainfire@node02');
           if (dialog.plan.quorum.some(({ breaks }) => breaks)) expect(text).toMatch(/LOST|lost/u);
         }),
@@ -163,7 +163,7 @@ describe('a confirmation', () => {
 
   it('is read aloud whole, with one line for each label', () => {
     const { state, dialog } = asked('node-lost', RESTART);
-    expect(sayDialog(state, dialog).slice(1, -1)).toEqual([
+    expect(describeDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
       `users, ${CONTROL_PLANE_FAILS}`,
       expect.stringMatching(/^quorum, LOST for chainfire and flaredb: 2 votes now, 1 during the action/u),

@@ -28,7 +28,7 @@ describe('the page of an instance', () => {
     if (target === undefined) throw new Error('no such check');
     const sick: ProbeResult = {
       ...failed(NOW_MS + 1000, 'status', '503 Service Unavailable'),
-      answer: { kind: 'http', status: 503, body: '{"error":"no database"}' },
+      response: { kind: 'http', status: 503, body: '{"error":"no database"}' },
     };
     const results = [
       sick,
@@ -53,7 +53,7 @@ describe('the page of an instance', () => {
     const state = sampleStore('healthy').getState();
     const pageOf = (topology: Topology): string =>
       textOf(<SubjectPage id="service:iam" />, { ...state, topology }, { columns: 100 });
-    expect(pageOf({ ...state.topology, isFound: true })).toContain('found on the nodes, partly guessed');
+    expect(pageOf({ ...state.topology, isDiscovered: true })).toContain('found on the nodes, partly guessed');
     expect(pageOf(state.topology)).not.toContain('found on the nodes');
   });
 

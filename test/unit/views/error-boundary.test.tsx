@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { AppState } from '../../../src/state/state.ts';
 import { createStoreFrom } from '../../../src/state/store.ts';
-import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
+import { describeView } from '../../../src/views/screen-reader/describe-view.tsx';
 import { takeDrawErrors } from '../../helpers/draw-errors.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
@@ -88,6 +88,6 @@ it('reads the error of a page out, for a screen reader', () => {
   const store = sampleStore('healthy');
   store.dispatch({ kind: 'command', command: 'impact' });
   const state = store.getState();
-  const lines = sayView({ ...state, cluster: breaking(state.cluster, 'capabilities') });
+  const lines = describeView({ ...state, cluster: breaking(state.cluster, 'capabilities') });
   expect(lines[0]).toContain('The view "Impact" could not be drawn');
 });

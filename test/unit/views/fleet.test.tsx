@@ -1,7 +1,7 @@
 /** Checks the home view of a cluster that only Prometheus knows. */
 import { expect, it } from 'vitest';
-import { judgeFleet } from '../../../src/diagnose/fleet/judge.ts';
-import type { Answers } from '../../../src/diagnose/fleet/model.ts';
+import { evaluateFleet } from '../../../src/diagnose/fleet/evaluate-fleet.ts';
+import type { FleetQueryResults } from '../../../src/diagnose/fleet/fleet-types.ts';
 import { Fleet } from '../../../src/views/fleet/fleet-view.tsx';
 import { drawnHeadings, expectNoLostColumn } from '../../helpers/columns.ts';
 import { textOf } from '../../helpers/mount.tsx';
@@ -14,14 +14,14 @@ const RACKS = ['r1', 'r2', 'r3'];
 const shownWith = (failed: readonly string[], columns = 80): string => {
   const { topology } = state;
   const units = failed.map((instance) => ({ instance, rack: 'r2', name: 'iam.service' }));
-  const answers: Answers = {
+  const results: FleetQueryResults = {
     nodes: RACKS.map((rack) => ({ labels: { rack }, value: 10 })),
     units: RACKS.flatMap((rack) =>
       topology.services.map(({ unit }) => ({ labels: { rack, name: unit }, value: 10 })),
     ),
     inactiveUnitList: units.map((labels) => ({ labels, value: 0 })),
     states: units.map((labels) => ({ labels: { ...labels, state: 'failed' }, value: 1 })),
-    asked: new Set(failed),
+    queriedNodes: new Set(failed),
     isCounted: false,
     silentNodeList: [],
     lostNodeList: [],
@@ -31,9 +31,9 @@ const shownWith = (failed: readonly string[], columns = 80): string => {
     probes: [],
     failedProbeList: [],
     silentProbeList: [],
-    answeringProbeList: [],
+    passingProbeList: [],
   };
-  const fleet = judgeFleet({ topology, labels: { node: 'instance', group: 'rack' }, answers });
+  const fleet = evaluateFleet({ topology, labels: { node: 'instance', group: 'rack' }, results });
   return textOf(<Fleet />, { ...state, fleet: { fleet } }, { columns, rows: 18 });
 };
 

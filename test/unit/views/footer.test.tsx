@@ -28,7 +28,7 @@ it('offers the keys that travel first in the past, and none that would act', () 
 it('says where the past is left: to the end of a replay, or to now', () => {
   const replay = storeOf('past').getState();
   expect(footerOf(replay)).toContain(':end');
-  expect(footerOf({ ...replay, now: { verdict: 'ok', sentence: '', running: [] } })).toContain(':now');
+  expect(footerOf({ ...replay, liveStatus: { verdict: 'ok', sentence: '', running: [] } })).toContain(':now');
 });
 
 it('shows the key for yes from the start, although it does not work at once', () => {

@@ -16,7 +16,7 @@ const cause = (node: number, log?: string): CauseParts => ({
   where: `iam on node0${node}`,
   why: 'failed, exit 3',
   age: '42 s',
-  isOlder: true,
+  predatesConsole: true,
   label: 'cause',
   log,
 });
@@ -72,13 +72,15 @@ it('lists a milder cause beside the one that broke the quorum, and counts it for
 });
 
 it('tells an operator who comes late what was wrong, and how to see it', () => {
-  const text = (earlier: AppState['earlier'], columns: number): string =>
-    textOf(<StatusLines />, { ...healthy, earlier }, { columns });
+  const text = (earlierIncident: AppState['earlierIncident'], columns: number): string =>
+    textOf(<StatusLines />, { ...healthy, earlierIncident }, { columns });
   const fromMs = Date.UTC(2026, 10, 23, 3);
   const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
-  const earlier = { fromMs, toMs: fromMs + 180_000, sentence };
-  expect(text(earlier, 120)).toMatch(pattern`earlier: 03:00:00 for 3 min: ${sentence} ─+ Type :how it began`);
-  expect(text(earlier, 80)).toMatch(
+  const earlierIncident = { fromMs, toMs: fromMs + 180_000, sentence };
+  expect(text(earlierIncident, 120)).toMatch(
+    pattern`earlier: 03:00:00 for 3 min: ${sentence} ─+ Type :how it began`,
+  );
+  expect(text(earlierIncident, 80)).toMatch(
     /^─ earlier: 03:00:00 for 3 min: Chainfire .*…[ ─]+Type :how it began ─$/mu,
   );
   expect(text(undefined, 80)).not.toContain('earlier');

@@ -135,7 +135,11 @@ describe('the log of an instance', () => {
   it('is empty when ssh is down, because the section of the unit says so', () => {
     const store = sampleStore('healthy');
     const failure = { kind: 'timeout', detail: 'timed out', remedy: '' } as const;
-    tell(store, { kind: 'link', node: 'node01', link: { state: 'failed', sinceMs: NOW_MS, failure } });
+    tell(store, {
+      kind: 'connection',
+      node: 'node01',
+      connection: { state: 'failed', sinceMs: NOW_MS, failure },
+    });
     expect(section(store)).toEqual([]);
   });
 });
@@ -171,7 +175,7 @@ describe('the section about the ssh data of a node', () => {
 
   it('says that data about units and join steps is missing without ssh', () => {
     const store = sampleStore('healthy');
-    tell(store, { kind: 'link', node: 'node01', link: { state: 'none' } });
+    tell(store, { kind: 'connection', node: 'node01', connection: { state: 'none' } });
     expect(said(store)).toEqual(['No ssh: no data about units and join steps.']);
   });
 

@@ -1,6 +1,6 @@
 /** Checks that a burst of log lines costs no more rendering than the rows that are seen. */
 import { expect, it } from 'vitest';
-import type { LogEntry } from '../../../src/logs/model.ts';
+import type { LogEntry } from '../../../src/logs/log-types.ts';
 import { hearLogs, logEntry } from '../../helpers/log-news.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

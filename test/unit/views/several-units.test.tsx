@@ -22,7 +22,7 @@ const store = (): AppStore => {
   const units = poolUnits({ 'worker@2.service': failed, 'worker@10.service': forgotten });
   const lines = [line(2, START + 20, 'second'), line(1, START + 10, 'first')];
   const observations: readonly Observation[] = [
-    { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: START } },
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
     { kind: 'feed', node: 'node01', feed: 'journal', state: { state: 'live', sinceMs: START } },
     { kind: 'log', node: 'node01', lines, dropped: 0 },
     { kind: 'units', node: 'node01', snapshot: { atMs: START, monotonicMs: 1_000_000, units } },

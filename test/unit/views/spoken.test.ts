@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
-import { pastOf, presentOf } from '../../../src/state/past.ts';
+import { createPastState, liveStatusOf } from '../../../src/state/past.ts';
 import { createScreenStore } from '../../../src/state/screen-store.ts';
 import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
-import { announce, sayHeadline } from '../../../src/views/screen-reader/announce.ts';
-import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
+import { announce, describeHeadline } from '../../../src/views/screen-reader/announce.ts';
+import { describeView } from '../../../src/views/screen-reader/describe-view.tsx';
 import { choose } from '../../helpers/keys.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
@@ -43,21 +43,22 @@ describe('the screen-reader mode', () => {
   });
 
   it('says which moment of the past is shown, how it is now, and that this is now again', () => {
-    const [store, other] = [sampleStore('quorum-lost'), sampleStore('healthy')];
+    const store = sampleStore('quorum-lost');
+    const other = sampleStore('healthy');
     const screen = createScreenStore(store);
-    const past = createStoreFrom(pastOf(other.getState()));
-    past.dispatch({ kind: 'loaded', data: { now: presentOf(store.getState()) } });
+    const past = createStoreFrom(createPastState(other.getState()));
+    past.dispatch({ kind: 'loaded', data: { liveStatus: liveStatusOf(store.getState()) } });
     const said: string[] = [];
     screen.subscribe((after, before) => said.push(...announce(before, after)));
     screen.show(past);
-    past.dispatch({ kind: 'loaded', data: { now: presentOf(other.getState()) } });
+    past.dispatch({ kind: 'loaded', data: { liveStatus: liveStatusOf(other.getState()) } });
     screen.show(undefined);
     expect(said).toEqual([
       expect.stringMatching(/^The past, \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.$/u),
-      ...sayHeadline(other.getState()),
+      ...describeHeadline(other.getState()),
       `Now: ${healthySentence(9, 3)}`,
       'This is now.',
-      ...sayHeadline(store.getState()),
+      ...describeHeadline(store.getState()),
     ]);
   });
 
@@ -66,7 +67,7 @@ describe('the screen-reader mode', () => {
       const store = sampleStore('quorum-lost');
       if (key.startsWith(':')) choose(store, key.slice(1));
       else press(store, [key]);
-      const lines = sayView(store.getState());
+      const lines = describeView(store.getState());
       expect(lines.length, key).toBeGreaterThan(0);
       for (const line of lines) expect(line).not.toMatch(DRAWN);
     }
@@ -143,13 +144,13 @@ describe('the screen-reader mode', () => {
     const before = sampleStore('healthy').getState();
     const after = sampleStore('quorum-lost').getState();
     const said = announce(before, { ...after, ui: before.ui });
-    expect(said.slice(0, 3)).toEqual(sayHeadline(after));
+    expect(said.slice(0, 3)).toEqual(describeHeadline(after));
     expect(said[0]).toBe(lostQuorumSentence('Chainfire', 1, 3, 2));
     const words = said.slice(3).map((line) => / is (?:still )?(\w+)/u.exec(line)?.[1]);
     expect(words.indexOf('down')).toBeLessThan(words.indexOf('blocked'));
     expect(said.join('\n')).toContain('flaredb on node01, node02 and node03 is blocked');
     // While the screen is paused, changes are not read out.
-    expect(announce(before, { ...after, ui: before.ui, held: before })).toEqual([
+    expect(announce(before, { ...after, ui: before.ui, pausedData: before })).toEqual([
       'Paused: changes are not read out.',
     ]);
   });

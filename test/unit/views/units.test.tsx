@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { UnitList } from '../../../src/model/unit-list.ts';
-import type { Link } from '../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../src/observe/systemd/shell.ts';
-import { askUnitList } from '../../../src/observe/systemd/unit-list.ts';
+import { shellOn } from '../../../src/observe/collect/shell.ts';
+import type { SshConnection } from '../../../src/observe/ssh/types.ts';
+import { readUnitList } from '../../../src/observe/systemd/unit-list.ts';
+import { customCommandTargets } from '../../../src/state/custom-commands.ts';
 import type { Effect } from '../../../src/state/effects.ts';
-import { ownTargets } from '../../../src/state/own-commands.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { worldOf } from '../diagnose/world.ts';
@@ -22,9 +22,9 @@ const FILES =
 const listOf = (stdout = ANSWER, most = 2000, last?: UnitList): Promise<UnitList> => {
   const answer = (text: string) => async () => ({ ok: true, truncated: false, exitCode: 0, stdout: text });
   const run = (words: string[]) => answer(words[0] === 'ps' ? read('rss') : FILES)();
-  const link = { runLine: answer(stdout), run } as unknown as Link;
+  const connection = { runLine: answer(stdout), run } as unknown as SshConnection;
   const clock = { ...systemClock, monotonic: () => (last ? last.atMs + 5000 : 0) };
-  return askUnitList({ shell: shellOn(link), maxUnits: most, lastList: last, clock });
+  return readUnitList({ shell: shellOn(connection), maxUnits: most, lastList: last, clock });
 };
 
 const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, options } = worldOf(4)) => {
@@ -35,8 +35,8 @@ const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, 
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   store.dispatch({ kind: 'loaded', data: { unitLists: new Map(Object.entries(lists)) } });
-  const link = { state: 'up', sinceMs: 0 } as const;
-  const observations = Object.keys(lists).map((node) => ({ kind: 'link', node, link }) as const);
+  const connection = { state: 'up', sinceMs: 0 } as const;
+  const observations = Object.keys(lists).map((node) => ({ kind: 'connection', node, connection }) as const);
   store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   const { press } = mount(store);
   return { store, effects, press, first: press('3') };
@@ -47,7 +47,7 @@ it('shows the failed first, folds equal units, sorts, and names the nodes that i
   const { first, press } = open({
     node01: list,
     node02: list,
-    node03: { units: [], atMs: 0, lack: 'no answer' },
+    node03: { units: [], atMs: 0, failure: 'no answer' },
   });
   expect(first).toMatch(/SINCE\n.✖ backup +failed +node\[01-02\] +7 s/u);
   expect(first.replace(/\s+/gu, ' ')).toContain(
@@ -70,8 +70,8 @@ it('takes the memory from systemd where it counts any, and the CPU from two answ
 });
 
 it('keeps the failed and the largest of too many units', async () => {
-  const { units, isCut } = await listOf(ANSWER, 2);
-  expect([isCut, ...units.map(({ unit }) => unit)]).toEqual([
+  const { units, isTruncated } = await listOf(ANSWER, 2);
+  expect([isTruncated, ...units.map(({ unit }) => unit)]).toEqual([
     true,
     'backup.service',
     'patroni@15-shop.service',
@@ -91,7 +91,7 @@ it('acts on the nodes of the row, not on all of the service', async () => {
   const { store, effects, press } = open({ node02: list, node03: list });
   const own = { name: 'x', services: ['iam'], run: ['x'], changes: true, reboots: false, timeoutMs: 1 };
   const nodesOf = (oneNode: boolean) =>
-    ownTargets(store.getState(), { ...own, oneNode }).map(({ node }) => node);
+    customCommandTargets(store.getState(), { ...own, oneNode }).map(({ node }) => node);
   expect([nodesOf(false), nodesOf(true)]).toEqual([['node02', 'node03'], ['node02']]);
   press('r');
   expect(effects).toMatchObject([{ request: { targets: [{ node: 'node02' }, { node: 'node03' }] } }]);

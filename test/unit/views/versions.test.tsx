@@ -1,7 +1,7 @@
 /** Tests how pending restarts and reboots are shown, filtered and marked. */
 
 import { expect, it } from 'vitest';
-import { unitIn } from '../../../src/model/unit.ts';
+import { unitIn } from '../../../src/model/unit-state.ts';
 import type { NodeVersions, UnitVersion } from '../../../src/model/versions.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

@@ -1,31 +1,31 @@
 /** The schemas for the state in a recording: the facts, the memory between evaluations, and rollouts. */
 import * as z from 'zod';
 import { DETECTORS } from '../../../diagnose/detectors/list.ts';
-import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
 import {
   blockerSchema,
   clockReadingSchema,
-  placedSchema,
+  managedPlacementSchema,
   primariesSchema,
-  pushedSchema,
+  pushedEventsSchema,
   quorumSchema,
   raftRoleSchema,
   replicaSchema,
   sampleSchema,
   verdictSchema,
 } from '../../../model/cluster-schema.ts';
+import { type LatestResults, RESULT_NAMES, type ResultName } from '../../../model/collector-results.ts';
 import { hostHistorySchema } from '../../../model/host.ts';
-import { linkSchema } from '../../../model/link.ts';
 import {
   conditionsSchema,
-  nodeAnswersSchema,
+  nodeResultsSchema,
   recurrenceSchema,
   snapshotSchema,
 } from '../../../model/observation.ts';
-import { resultSchema } from '../../../model/probe-result.ts';
+import { probeResultSchema } from '../../../model/probe-result.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
 import { instanceIdSchema, mapOf, targetSchema } from '../../../model/schema.ts';
 import { lastRunSchema } from '../../../model/service-history.ts';
+import { sshStateSchema } from '../../../model/ssh-state.ts';
 
 const nodes = z.array(z.string());
 const number = z.number();
@@ -33,10 +33,10 @@ const optionalNumber = number.optional();
 
 /** One check. `results` are its distinct results, and the five fields after it are indexes into that list. */
 const checkFactsSchema = z.object({
-  results: z.array(resultSchema),
+  results: z.array(probeResultSchema),
   last: optionalNumber,
   lastOk: optionalNumber,
-  lastAnswer: optionalNumber,
+  lastResponse: optionalNumber,
   firstFailure: optionalNumber,
   lastFailure: optionalNumber,
   failuresInRow: number,
@@ -46,11 +46,11 @@ const checkFactsSchema = z.object({
 
 /** An older recording lacks the responses of newer collectors. */
 const collectorResults = Object.fromEntries(
-  ANSWER_NAMES.map((name) => [
+  RESULT_NAMES.map((name) => [
     name,
-    mapOf<string, unknown>(z.string(), nodeAnswersSchema.shape[name]).default(() => new Map()),
+    mapOf<string, unknown>(z.string(), nodeResultsSchema.shape[name]).default(() => new Map()),
   ]),
-) as unknown as { [Name in AnswerName]: z.ZodType<LatestAnswers[Name]> };
+) as unknown as { [Name in ResultName]: z.ZodType<LatestResults[Name]> };
 
 export const factsSchema = z.object({
   startedAtMs: number,
@@ -58,8 +58,8 @@ export const factsSchema = z.object({
   checks: z.array(checkFactsSchema),
   units: mapOf(z.string(), snapshotSchema),
   clocks: mapOf(z.string(), z.array(clockReadingSchema)),
-  links: mapOf(z.string(), linkSchema),
-  pushed: mapOf(z.string(), pushedSchema),
+  connections: mapOf(z.string(), sshStateSchema),
+  pushed: mapOf(z.string(), pushedEventsSchema),
   conditions: mapOf(z.string(), conditionsSchema),
   hosts: mapOf(z.string(), hostHistorySchema),
   ...collectorResults,
@@ -102,8 +102,8 @@ export const memorySchema = z.object({
       lastLeader: z.string().optional(),
       primaries: primariesSchema.optional(),
       lastRuns: z.array(lastRunSchema).optional(),
-      placed: placedSchema.optional(),
-      lacks: z.string().optional(),
+      placed: managedPlacementSchema.optional(),
+      missingDependency: z.string().optional(),
       blockedBy: blockerSchema.optional(),
       recovers: z.object({ after: z.string(), sinceMs: optionalNumber }).optional(),
     }),
@@ -128,9 +128,9 @@ export const memorySchema = z.object({
   ),
 });
 
-export type WrittenFacts = z.infer<typeof factsSchema>;
-export type WrittenCheck = z.infer<typeof checkFactsSchema>;
-export type Memory = z.infer<typeof memorySchema>;
+export type StoredFacts = z.infer<typeof factsSchema>;
+export type StoredCheck = z.infer<typeof checkFactsSchema>;
+export type EvaluationMemory = z.infer<typeof memorySchema>;
 
 /** A rollout of several steps, without their actions. Those are written separately, as is a rollout of one. */
 export const rolloutSchema = z.object({
@@ -138,7 +138,7 @@ export const rolloutSchema = z.object({
   /** Absent if it was written before. */
   plan: rolloutPlanSchema.optional(),
   state: rolloutStateSchema,
-  asked: z.enum(['pause', 'abort']).optional(),
+  pendingRequest: z.enum(['pause', 'abort']).optional(),
   steps: z.array(
     z.object({
       /** The index into the steps of the plan. */
@@ -149,7 +149,7 @@ export const rolloutSchema = z.object({
   ),
   startedAtMs: number,
   endedAtMs: number.optional(),
-  words: z.string(),
+  message: z.string(),
 });
 
-export type WrittenRollout = z.infer<typeof rolloutSchema>;
+export type StoredRollout = z.infer<typeof rolloutSchema>;

@@ -3,21 +3,21 @@
 import { planAdHoc, typedCommandLine, withCommandLine } from '../../ad-hoc.ts';
 import {
   acknowledgeChange,
+  canConfirm,
   confirm,
-  giveReason,
-  isAnswerable,
   isRefused,
   mayAcknowledge,
-  reasonGiven,
-  toggleInFull,
-  turnDialog,
+  submitReason,
+  toggleFullDetail,
+  turnDialogPage,
+  validateReason,
   withDialog,
 } from '../../dialog.ts';
 import { withPlanRequest, withUi } from '../../outcome.ts';
-import { reloadInstead } from '../../rollouts.ts';
+import { reloadAlternative } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
-import { acting, type KeyRow } from '../binding.ts';
-import { textIsNoYes } from '../conditions.ts';
+import { commandWithTarget, type KeyRow } from '../binding.ts';
+import { textKeyRefusal } from '../conditions.ts';
 
 export const DIALOG_KEYS = [
   {
@@ -28,9 +28,9 @@ export const DIALOG_KEYS = [
     help: 'Continue to the confirmation, after a reason is typed.',
     risk: true,
     footer: true,
-    enabled: reasonGiven,
+    enabled: validateReason,
     titleNow: ({ ui }) => ui.dialog?.kind === 'maintenance' && 'save',
-    run: giveReason,
+    run: submitReason,
   },
   {
     chords: ['enter'],
@@ -70,7 +70,7 @@ export const DIALOG_KEYS = [
     help: 'Run what the dialog shows. If it asks for a name, type the name first. Wait a moment after the confirmation appears: a key pressed too early does not count.',
     risk: true,
     footer: true,
-    enabled: ({ ui }) => isAnswerable(ui),
+    enabled: ({ ui }) => canConfirm(ui),
     run: confirm,
   },
   {
@@ -80,7 +80,7 @@ export const DIALOG_KEYS = [
     title: 'no answer',
     help: 'Runs nothing and names the key for yes: a letter could be part of text typed into the wrong window.',
     risk: true,
-    enabled: textIsNoYes,
+    enabled: textKeyRefusal,
     run: (state) => state,
   },
   {
@@ -90,7 +90,7 @@ export const DIALOG_KEYS = [
     title: 'no answer',
     help: 'Runs nothing and says what is missing.',
     risk: true,
-    enabled: textIsNoYes,
+    enabled: textKeyRefusal,
     run: (state) => state,
   },
   {
@@ -101,7 +101,7 @@ export const DIALOG_KEYS = [
     help: 'Show every command in full, as you could type it here, and the explanations; or the summary again.',
     footer: ({ ui: { dialog } }) => dialog?.kind === 'confirm',
     titleNow: ({ ui: { dialog } }) => dialog?.kind === 'confirm' && dialog.isInFull && 'summary',
-    run: (state) => withDialog(state, toggleInFull(state.ui.dialog)),
+    run: (state) => withDialog(state, toggleFullDetail(state.ui.dialog)),
   },
   {
     // A letter would be part of the name that a dangerous restart asks for.
@@ -112,9 +112,9 @@ export const DIALOG_KEYS = [
     help: 'Replace this restart with a reload, if its units support one. Asks first.',
     risk: true,
     footer: true,
-    when: (state) => reloadInstead(state) !== undefined,
-    ...acting(
-      (state) => reloadInstead(state) ?? 'this action cannot be replaced with a reload',
+    when: (state) => reloadAlternative(state) !== undefined,
+    ...commandWithTarget(
+      (state) => reloadAlternative(state) ?? 'this action cannot be replaced with a reload',
       (state, request) => withPlanRequest(withDialog(state), request),
     ),
   },
@@ -124,7 +124,7 @@ export const DIALOG_KEYS = [
     scopes: ['confirm', 'confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'scroll down',
     help: 'Scroll down, if the dialog is longer than the screen.',
-    run: (state) => turnDialog(state, 1),
+    run: (state) => turnDialogPage(state, 1),
   },
   {
     chords: ['up', 'pageup'],
@@ -132,7 +132,7 @@ export const DIALOG_KEYS = [
     scopes: ['confirm', 'confirm-typed', 'confirm-reason', 'confirm-changed'],
     title: 'scroll up',
     help: 'Scroll up.',
-    run: (state) => turnDialog(state, -1),
+    run: (state) => turnDialogPage(state, -1),
   },
 ] as const satisfies readonly KeyRow[];
 
@@ -184,7 +184,7 @@ export const TYPING_KEYS = [
     help: 'Continue to the confirmation of the typed command.',
     risk: true,
     footer: true,
-    ...acting(typedCommandLine, planAdHoc),
+    ...commandWithTarget(typedCommandLine, planAdHoc),
   },
   {
     chords: ['esc'],

@@ -3,23 +3,23 @@
  * why the key is disabled, and a row without `chords` is only in the command palette.
  */
 import { nextPriority } from '../../../logs/filter-rows.ts';
-import { SEARCH_HOURS } from '../../../logs/model.ts';
+import { SEARCH_HOURS } from '../../../logs/log-types.ts';
 import { rowLine } from '../../../logs/text.ts';
 import {
-  dropSearch,
+  clearLogSearch,
   findMatch,
-  keepSearch,
   openLogs,
   runParts,
   searchNodes,
   startReading,
+  submitSearch,
   withLogs,
 } from '../../logs/reduce.ts';
 import { type LogsState, logRows } from '../../logs/state.ts';
 import { logSubjectOf } from '../../logs/subject.ts';
-import { type Change, withTerminalLent } from '../../outcome.ts';
+import { type StateChange, withTerminalHandover } from '../../outcome.ts';
 import type { AppState } from '../../state.ts';
-import { acting, type KeyRow, LISTS, type Scope } from '../binding.ts';
+import { commandWithTarget, type KeyRow, LIST_VIEWS, type Scope } from '../binding.ts';
 
 const needsSearch = (state: AppState): true | string =>
   state.logs === undefined || state.logs.search.text !== '' ? true : 'search for something first';
@@ -40,7 +40,7 @@ const needsKnownRuns = (state: AppState): true | string => {
 
 type LogsKey<Name extends string> = Omit<KeyRow, 'command' | 'scopes' | 'run'> & {
   readonly command: Name;
-  readonly run: (state: AppState, logs: LogsState) => Change;
+  readonly run: (state: AppState, logs: LogsState) => StateChange;
 };
 
 const logsKey = <const Name extends string>(key: LogsKey<Name>, scope: Scope = 'logs'): KeyRow<Name> => ({
@@ -55,11 +55,11 @@ export const LOGS_KEYS = [
   {
     chords: ['L'],
     command: 'logs',
-    scopes: [...LISTS, 'first-boot', 'steps', 'detail', 'action', 'what-if'],
+    scopes: [...LIST_VIEWS, 'first-boot', 'steps', 'detail', 'action', 'what-if'],
     title: 'logs',
     help: 'Follow the journal of the selected service, step or node. On the row of a service: of all its nodes together.',
     footer: true,
-    ...acting(logSubjectOf, openLogs),
+    ...commandWithTarget(logSubjectOf, openLogs),
   },
   {
     chords: [],
@@ -109,8 +109,8 @@ export const LOGS_KEYS = [
     help: 'Show only the lines that match the search, or all lines again.',
     footer: true,
     enabled: needsSearch,
-    titleNow: ({ logs }) => logs?.onlyFound && 'all lines',
-    run: (state, logs) => withLogs(state, { onlyFound: !logs.onlyFound }),
+    titleNow: ({ logs }) => logs?.onlyMatches && 'all lines',
+    run: (state, logs) => withLogs(state, { onlyMatches: !logs.onlyMatches }),
   }),
   logsKey({
     chords: [],
@@ -153,7 +153,7 @@ export const LOGS_KEYS = [
     enabled: ({ logs }) => logs === undefined || logRows(logs).length > 0 || 'no line is shown',
     run: (state, logs) => {
       const lines = logRows(logs).map((row) => `${rowLine(row)}\n`);
-      return withTerminalLent(state, { kind: 'page', title: logs.subject.title, text: lines.join('') });
+      return withTerminalHandover(state, { kind: 'page', title: logs.subject.title, text: lines.join('') });
     },
   }),
   searchKey({
@@ -163,7 +163,7 @@ export const LOGS_KEYS = [
     help: 'Go to the last line that matches.',
     footer: true,
     titleNow: ({ logs }) => logs?.mode === 'search' && 'search all journals',
-    run: keepSearch,
+    run: submitSearch,
   }),
   searchKey({
     chords: ['tab'],
@@ -180,6 +180,6 @@ export const LOGS_KEYS = [
     title: 'clear',
     help: 'Clear the search.',
     footer: true,
-    run: dropSearch,
+    run: clearLogSearch,
   }),
 ] as const satisfies readonly KeyRow[];

@@ -17,7 +17,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import { auditLine, currentOperator, openAudit, thisProcess } from '../../../../src/act/audit-file/audit.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
@@ -50,7 +50,7 @@ const common = {
 const intent: AuditRecord = {
   phase: 'intent',
   ...common,
-  takesAlong: ['flaredb.service'],
+  propagatesTo: ['flaredb.service'],
   starts: [],
   expectedMs: 10_000,
   before: { 'chainfire.service': 'a1b2' },
@@ -60,7 +60,7 @@ const outcome: AuditRecord = {
   ...common,
   phase: 'outcome',
   outcome: 'succeeded',
-  words: 'recovered in 6 s',
+  message: 'recovered in 6 s',
   exitCode: 0,
   durationMs: 6000,
 };
@@ -89,7 +89,8 @@ describe('the audit writer', () => {
   it('keeps existing lines, and does not mix the lines of two writers', async () => {
     const file = join(directory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"old"}\n');
-    const [one, two] = [openAudit(file, user), await openAudit(file, user)];
+    const one = openAudit(file, user);
+    const two = await openAudit(file, user);
     const records = Array.from({ length: 40 }, (_, index) => ({ ...intent, id: `j${index}` }));
     await Promise.all(records.map((record, index) => (index % 2 === 0 ? one : two).write(record)));
     const ids = recordsIn(file).map((record) => record.id);
@@ -289,7 +290,7 @@ describe('the system log', () => {
     fakeLogger(`for word; do printf '%s\\n' "$word" >> ${out}; done`);
     const audit = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
     await audit.write({ ...intent, reason: '$(touch /tmp/pt-owned) `id` "; \u001b[2J' });
-    await audit.write({ ...outcome, words: 'ä'.repeat(900) });
+    await audit.write({ ...outcome, message: 'ä'.repeat(900) });
     const lines = await waitFor(() => {
       const read = readFileSync(out, 'utf8').split('\n');
       expect(read).toHaveLength(13);
@@ -322,7 +323,7 @@ describe('the system log', () => {
     const told: string[] = [];
     const audit = openAudit(join(directory(), 'audit.jsonl'), user, {
       syslog: true,
-      onTrouble: (words) => told.push(words),
+      onProblem: (message) => told.push(message),
     });
     expect(await audit.write(intent)).toEqual({ ok: true });
     await waitFor(() => expect(told).toEqual(['not in the system log: no socket']));
@@ -360,8 +361,8 @@ describe('an audit line', () => {
       ),
     });
     fc.assert(
-      fc.property(text, text, text, (words, node, name) => {
-        const line = auditLine({ ...outcome, words, node }, { name }, thisProcess());
+      fc.property(text, text, text, (message, node, name) => {
+        const line = auditLine({ ...outcome, message, node }, { name }, thisProcess());
         expect(line.endsWith('\n')).toBe(true);
         expect(line.slice(0, -1)).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/u);
         expect(JSON.parse(line)).toMatchObject({ id: 'j1', phase: 'outcome', outcome: 'succeeded' });

@@ -16,7 +16,7 @@ import {
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import { openAudit } from '../../../../src/act/audit-file/audit.ts';
 
 const cleanups: (() => void)[] = [];
@@ -43,7 +43,7 @@ const record = (id: string): AuditRecord => ({
   commands: [],
   commandLines: [],
   quorum: [],
-  takesAlong: [],
+  propagatesTo: [],
   starts: [],
   expectedMs: 0,
   before: {},
@@ -156,7 +156,9 @@ describe('a full audit file', () => {
     'keeps its group when another member of the group rotates it',
     async () => {
       const file = auditFile();
-      const [owner, member, group] = [41_111, 42_222, 45_555];
+      const owner = 41_111;
+      const member = 42_222;
+      const group = 45_555;
       writeFileSync(file, `${JSON.stringify({ id: 'old', text: 'x'.repeat(MAX_SIZE) })}\n`);
       chmodSync(file, 0o660);
       chownSync(file, owner, group);

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { Writer } from '../../../../src/act/audit/model.ts';
+import type { Writer } from '../../../../src/act/audit/records.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { readNotes } from '../../../../src/act/run/lease.ts';
-import { createOthers, type Others } from '../../../../src/act/run/others.ts';
+import { readNotes } from '../../../../src/act/run/lease-notes.ts';
+import { type OtherConsoles, watchOtherConsoles } from '../../../../src/act/run/other-consoles.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { answer, realShell, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { inventoryOf, topology } from '../../../unit/act/world.ts';
@@ -42,9 +42,9 @@ const othersBy = async (
   self: Writer,
   user: string,
   auditFile = '/nowhere/audit.jsonl',
-): Promise<Others> => {
+): Promise<OtherConsoles> => {
   const runtimeDir = sharedMemory();
-  const links = createLinks({
+  const links = createSshPool({
     nodes: inventory.nodes.map(({ name }) => ({ name, target: 'node01' })),
     ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
     runtimeDir,
@@ -53,18 +53,18 @@ const othersBy = async (
   });
   onTestFinished(() => links.close());
   // Opens the connection, as the polls of a console do.
-  expect(await links.link('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
-  const others = createOthers({
+  expect(await links.connection('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
+  const otherConsoles = watchOtherConsoles({
     ...{ topology, inventory, self, user, auditFile },
     // All nodes are one server, so only node01 has a link.
-    link: (node) => (node === 'node01' ? links.link(node) : undefined),
+    connection: (node) => (node === 'node01' ? links.connection(node) : undefined),
     clock: systemClock,
   });
-  onTestFinished(others.close);
-  return others;
+  onTestFinished(otherConsoles.close);
+  return otherConsoles;
 };
 
-type Desk = Bench & { readonly restarts: ServerChannel[]; readonly others: Others };
+type Desk = Bench & { readonly restarts: ServerChannel[]; readonly others: OtherConsoles };
 
 /** Starts a console. The restarts that it sends run until the test answers them. */
 const desk = async (
@@ -73,11 +73,11 @@ const desk = async (
   user: string,
   auditFile?: string,
 ): Promise<Desk> => {
-  const others = await othersBy(await nodeWith(shm), self, user, auditFile);
-  const made = await bench({ others, auditFile });
+  const otherConsoles = await othersBy(await nodeWith(shm), self, user, auditFile);
+  const made = await bench({ otherConsoles, auditFile });
   const restarts: ServerChannel[] = [];
   made.server.handle((_command, channel) => restarts.push(channel));
-  return { ...made, restarts, others };
+  return { ...made, restarts, others: otherConsoles };
 };
 
 const ALICE: Writer = { host: 'jump1', pid: 101 };
@@ -88,12 +88,13 @@ describe('two concurrent restarts from two hosts', () => {
     const shm = sharedMemory();
     const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
     // Both dialogs are open, and both operators confirm.
-    const [one, other] = [alice.plan('chainfire@node01'), bob.plan('chainfire@node02')];
+    const one = alice.plan('chainfire@node01');
+    const other = bob.plan('chainfire@node02');
     expect([one.risk, other.risk]).toEqual([undefined, undefined]);
     const actions = [alice.runner.execute(one), bob.runner.execute(other)];
     const refused = await Promise.race(actions);
     expect(refused).toMatchObject({ outcome: 'refused' });
-    expect(refused.words).toMatch(
+    expect(refused.message).toMatch(
       /^(?:alice on jump1|bob on jump2) has been restarting chainfire@node0[12] for \d+ s, and this would break a quorum now: wait until it ends, or check the plan again$/u,
     );
     await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
@@ -119,7 +120,7 @@ it('names the operator of the other restart, even when polls already show its me
   await waitFor(() => expect(bob.plan('chainfire@node02').risk).toEqual({ kind: 'quorum' }));
   expect(await bob.runner.execute(plan)).toMatchObject({
     outcome: 'refused',
-    words: expect.stringMatching(/^alice on jump1 has been restarting chainfire@node01 for /u),
+    message: expect.stringMatching(/^alice on jump1 has been restarting chainfire@node01 for /u),
   });
   for (const channel of alice.restarts) answer(channel, 1, '', 'Job failed');
   await first;
@@ -138,7 +139,7 @@ it('allows only one of two restarts through a shared audit file when the node re
   const refused = await Promise.race(actions);
   expect(refused).toMatchObject({
     outcome: 'refused',
-    words: expect.stringMatching(/^tester.* has been restarting chainfire@node0[12] for /u),
+    message: expect.stringMatching(/^tester.* has been restarting chainfire@node0[12] for /u),
   });
   await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
   for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
@@ -164,10 +165,10 @@ describe('a forged note that has a new id each time it is read', () => {
       },
     });
     onTestFinished(() => server.close());
-    const others = await othersBy(server, BOB, 'bob');
-    const made = await bench({ others });
+    const otherConsoles = await othersBy(server, BOB, 'bob');
+    const made = await bench({ otherConsoles });
     made.server.handle((_command, channel) => answer(channel, 1, '', 'Job failed'));
-    return { ...made, others };
+    return { ...made, others: otherConsoles };
   };
 
   it.each(['chainfire@node02', 'chainfire@node01'])(
@@ -183,7 +184,7 @@ describe('a forged note that has a new id each time it is read', () => {
         sudo: true,
         running: bob.others.open(),
       });
-      expect(again).toMatchObject({ typed: 'chainfire', refusals: [] });
+      expect(again).toMatchObject({ confirmationText: 'chainfire', refusals: [] });
       // The command has reached the node, which lets it fail.
       expect(await bob.runner.execute(plan, { hasTypedName: true })).toMatchObject({ outcome: 'failed' });
     },
@@ -200,7 +201,7 @@ it('refuses a restart with the name if the nodes show that the overruled note wa
   bob.poller.down = ['chainfire@node01'];
   expect(await second).toMatchObject({
     outcome: 'refused',
-    words: expect.stringContaining('break a quorum'),
+    message: expect.stringContaining('break a quorum'),
   });
   expect(bob.restarts).toEqual([]);
   for (const channel of alice.restarts) answer(channel, 1, '', 'Job failed');

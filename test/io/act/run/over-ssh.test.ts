@@ -10,6 +10,6 @@ it('takes the outcome from the unit when the connection ends under the command',
   });
   expect(await runner.execute(plan())).toMatchObject({
     outcome: 'succeeded',
-    words: expect.stringContaining('although the ssh connection was lost'),
+    message: expect.stringContaining('although the ssh connection was lost'),
   });
 });

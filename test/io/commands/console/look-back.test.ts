@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { lookBackOn } from '../../../../src/commands/console/look-back.ts';
+import { createHistoryBrowser } from '../../../../src/commands/console/history-browser.ts';
 import type { Config } from '../../../../src/config/types.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
+import { findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
-import { lastTroubleIn } from '../../../../src/history/recording/troubles.ts';
 import { createRecorder } from '../../../../src/history/recording/writer.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Action } from '../../../../src/model/action.ts';
@@ -34,7 +34,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const openConsole = () => {
   const { topology, inventory, options, targets } = worldOf();
   let nowMs = START;
-  const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs };
+  const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs };
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
@@ -44,13 +44,19 @@ const openConsole = () => {
     onStopped: (reason) => {
       throw new Error(reason);
     },
-    onNews: () => {},
+    onNotice: () => {},
   });
   const screen = createScreenStore(store);
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   const config = () => ({ record: { directory } }) as Config;
-  const { travel, stop } = lookBackOn(screen, { store, config }, clock, { read: async () => {} }, {});
+  const { travel, stop } = createHistoryBrowser(
+    screen,
+    { store, config },
+    clock,
+    { read: async () => {} },
+    {},
+  );
   store.onEffect((effect) => runEffect({ travel }, effect));
   return {
     ...{ store, screen, effects },
@@ -144,7 +150,7 @@ describe('a live console', () => {
     expect(ui.notice?.text).toMatch(/^iam@node02 changed first: down/u);
     expect(cluster.instances.get('flashdns@node03')?.verdict).toBe('ok');
     await expect
-      .poll(() => one.screen.getState().later.map(({ subject }) => subject))
+      .poll(() => one.screen.getState().laterEvents.map(({ subject }) => subject))
       .toContainEqual({ kind: 'instance', service: 'flashdns', node: 'node03' });
     await one.close();
   });
@@ -188,7 +194,7 @@ describe('a live console', () => {
     one.poll();
     one.poll();
     expect(one.store.getState().cluster.verdict).toBe('ok');
-    expect(one.screen.getState()).toMatchObject({ cluster: shown, now: { verdict: 'ok' } });
+    expect(one.screen.getState()).toMatchObject({ cluster: shown, liveStatus: { verdict: 'ok' } });
     choose(one.screen, 'now');
     expect(shownAt(one)).toBe('now');
     expect(one.screen.getState()).toBe(one.store.getState());
@@ -203,11 +209,11 @@ describe('a live console', () => {
     const { topology, inventory, cluster, facts, options } = one.store.getState();
     const input = { topology, inventory, cluster, facts, options, sudo: true };
     const plan = planRestart({ ...input, instance: 'iam@node02' });
-    const action: Action = { id: '1', plan, phase: 'running', startedAtMs: START, words: '' };
+    const action: Action = { id: '1', plan, phase: 'running', startedAtMs: START, message: '' };
     one.store.dispatch({ kind: 'action', action });
     one.press('q');
     expect(one.screen.getState().ui.notice?.text).toMatch(/iam@node02 is still running/u);
-    const ended: Action = { ...action, phase: 'done', outcome: 'succeeded', words: 'recovered in 12 s' };
+    const ended: Action = { ...action, phase: 'done', outcome: 'succeeded', message: 'recovered in 12 s' };
     one.store.dispatch({ kind: 'action', action: ended });
     expect(one.screen.getState().ui.notice?.text).toBe('now: restart iam@node02: recovered in 12 s');
     choose(one.screen, 'now');
@@ -287,7 +293,7 @@ describe('a live console', () => {
     const recording = await openRecording([directory]);
     const { add, finish } = createIncident();
     for await (const moment of recording.moments()) add(moment.cluster);
-    const trouble = await lastTroubleIn(recording, nowMs);
+    const trouble = await findLastIncident(recording, nowMs);
     expect(trouble).toMatchObject({ toMs: end?.atMs, sentence: finish()?.worst.sentence });
     expect(trouble?.fromMs).toBeLessThanOrEqual(began?.atMs ?? 0);
     expect(trouble?.sentence).toMatch(pattern`^${lostQuorum('Chainfire')}`);

@@ -2,13 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseScript } from '../../../../src/demo/shell/words.ts';
+import { parseScript } from '../../../../src/demo/shell/parse-script.ts';
 import { remoteCommand, remoteSequence } from '../../../../src/model/text/shell-quote.ts';
 
 const wordsOf = (script: string): readonly (readonly string[])[] => {
   const parsed = parseScript(script);
   if (!parsed.ok) throw new Error(parsed.message);
-  return parsed.commands.map((command) => command.words);
+  return parsed.commands.map((command) => command.argv);
 };
 
 const text = fc.string({ unit: 'binary', maxLength: 12 }).map((each) => each.replaceAll('\0', ''));
@@ -46,7 +46,7 @@ describe('parseScript', () => {
         const parsed = parseScript(`printf "%s\\n" ${line}`);
         fc.pre(parsed.ok && parsed.commands.length === 1);
         // printf reuses its format, and prints it once without arguments.
-        const words = parsed.ok ? (parsed.commands[0]?.words.slice(2) ?? []) : [];
+        const words = parsed.ok ? (parsed.commands[0]?.argv.slice(2) ?? []) : [];
         const ours = words.length === 0 ? '\n' : `${words.join('\n')}\n`;
         expect(
           execFileSync('/bin/sh', ['-c', `printf "%s\\n" ${line}`], { encoding: 'utf8', stdio: 'pipe' }),
@@ -58,7 +58,7 @@ describe('parseScript', () => {
 
   test('reads how commands are joined', () => {
     const parsed = parseScript('true && echo yes || echo no; hostname\nuptime');
-    expect(parsed.ok && parsed.commands.map(({ link, words }) => [link, words[0]])).toEqual([
+    expect(parsed.ok && parsed.commands.map(({ operator, argv }) => [operator, argv[0]])).toEqual([
       [';', 'true'],
       ['&&', 'echo'],
       ['||', 'echo'],

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readFileName } from '../../../../src/history/recording/format.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
-import type { Endings } from '../../../../src/history/recording/spans.ts';
+import type { FileSummaryCache } from '../../../../src/history/recording/spans.ts';
 import type { RecorderOptions } from '../../../../src/history/recording/writer.ts';
 import type { AppState } from '../../../../src/state/state.ts';
 import { START, type World, worldOf } from '../../../unit/diagnose/world.ts';
@@ -72,7 +72,9 @@ describe('a recording on disk', () => {
     };
     for (const minute of [0, 1, 30, 62, 63, 64, 200, 362, 363, 400, 480]) {
       const order = [...changes];
-      expect(await found(recording.changesBack(at(minute)))).toBe(order.findLast((one) => one <= minute));
+      expect(await found(recording.changesNewestFirst(at(minute)))).toBe(
+        order.findLast((one) => one <= minute),
+      );
       expect(await found(recording.changes({ fromMs: at(minute) + 1 }))).toBe(
         order.find((one) => one > minute),
       );
@@ -80,7 +82,7 @@ describe('a recording on disk', () => {
     // Of the files in between, none is needed.
     for (const name of files().slice(20, 60)) writeFileSync(join(directory, name), gzipSync('not\nours\n'));
     const back: number[] = [];
-    for await (const { atMs } of recording.changesBack(at(363))) back.push((atMs - START) / MINUTE);
+    for await (const { atMs } of recording.changesNewestFirst(at(363))) back.push((atMs - START) / MINUTE);
     expect([...new Set(back)]).toEqual([363, 64, 63, 1]);
     expect(recording.problems).toEqual([]);
   });
@@ -88,9 +90,9 @@ describe('a recording on disk', () => {
   test('can be read while it is written, and so after its console was killed', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 3; count += 1) poll([], 5000);
-    const known: Endings = new Map();
+    const known: FileSummaryCache = new Map();
     const read = async (): Promise<number[]> =>
-      timesOf(await all((await openRecording([directory], { known })).moments()));
+      timesOf(await all((await openRecording([directory], { cache: known })).moments()));
     await expect.poll(() => read().catch(() => [])).toEqual([5000, 10_000, 15_000]);
     poll([], 5000);
     await expect.poll(read).toEqual([5000, 10_000, 15_000, 20_000]);

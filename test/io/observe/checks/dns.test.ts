@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
-import { readDnsAnswer } from '../../../../src/observe/checks/dns.ts';
+import { readDnsResponse } from '../../../../src/observe/checks/dns.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { dnsSpec, target } from '../../../unit/observe/checks/target.ts';
@@ -53,7 +53,7 @@ describe('the DNS probe', () => {
     const result = await look(target(port, dnsSpec(), { host }));
     expect(result).toMatchObject({
       ok: true,
-      answer: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
+      response: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
     });
     expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
@@ -78,7 +78,7 @@ describe('the DNS probe', () => {
     const port = await serve((query) => [answerTo(query, [], { flags: rcode })]);
     const result = await look(target(port, dnsSpec()));
     expect(failureOf(result)).toBe(`status: ${name}`);
-    expect(result.answer).toEqual({ kind: 'dns', rcode: name, addresses: [] });
+    expect(result.response).toEqual({ kind: 'dns', rcode: name, addresses: [] });
     const bare = await serve((query) => [answerTo(query, [], { flags: rcode, questions: [] })]);
     expect(failureOf(await look(target(bare, dnsSpec())))).toBe(`status: ${name}`);
   });
@@ -184,7 +184,7 @@ describe('readDnsAnswer', () => {
       fc.property(fc.uint8Array({ maxLength: 120 }), fc.boolean(), (bytes, ours) => {
         const message = Buffer.from(bytes);
         if (ours && message.length > 1) message.writeUInt16BE(7, 0);
-        const reading = readDnsAnswer(message, 7, spec);
+        const reading = readDnsResponse(message, 7, spec);
         if (reading !== undefined) expect(reading.failure).toBeDefined();
       }),
       { numRuns: 2000 },
@@ -202,8 +202,8 @@ describe('readDnsAnswer', () => {
         (at, byte, length) => {
           const message = Buffer.from(good);
           message[at] = byte;
-          const reading = readDnsAnswer(message.subarray(0, length), 7, dnsSpec());
-          if (reading !== undefined) expect(reading.answer ?? reading.failure).toBeDefined();
+          const reading = readDnsResponse(message.subarray(0, length), 7, dnsSpec());
+          if (reading !== undefined) expect(reading.response ?? reading.failure).toBeDefined();
         },
       ),
       { numRuns: 2000 },

@@ -11,7 +11,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { isRefusal } from '../../../../src/diagnose/health/check-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { readAnswer } from '../../../../src/facts/answer.ts';
+import { interpretResponse } from '../../../../src/facts/health-response.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Check } from '../../../../src/model/checks/kinds.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -109,7 +109,7 @@ describe('a gRPC health check', () => {
     const to = target(port, spec({ tls, service: 'shop.Cart' }));
     for (let polls = 0; polls < 3; polls += 1) {
       const result = await look(to);
-      expect(result).toMatchObject({ ok: true, answer: { kind: 'grpc', state: 'SERVING' } });
+      expect(result).toMatchObject({ ok: true, response: { kind: 'grpc', state: 'SERVING' } });
       expect(result.certificate?.subject).toBe(tls ? 'CN=localhost' : undefined);
     }
     expect(sessions.size).toBe(1);
@@ -129,10 +129,10 @@ describe('a gRPC health check', () => {
     const result = await look(target(port, spec()));
     expect(result).toMatchObject({
       ok: false,
-      answer: { kind: 'grpc', state },
+      response: { kind: 'grpc', state },
       failure: { kind: 'status', detail: `status ${state}` },
     });
-    const { reason } = readAnswer(spec(), result);
+    const { reason } = interpretResponse(spec(), result);
     expect(reasonText(reason)).toBe(`status ${state}`);
     expect(isRefusal(reason)).toBe(turnsCallersAway);
   });

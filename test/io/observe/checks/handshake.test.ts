@@ -39,7 +39,7 @@ it('sends its lines, says that no more will come, and reads until the service cl
     socket.on('end', () => socket.end(recorded('valkey-replica').body));
   });
   expect(received).toBe('INFO persistence\r\nINFO replication\r\n');
-  expect(result).toMatchObject({ ok: true, answer: { body: 'role slave', json: { role: 'slave' } } });
+  expect(result).toMatchObject({ ok: true, response: { body: 'role slave', json: { role: 'slave' } } });
   expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
 });
 
@@ -80,8 +80,8 @@ it('does not read an answer to its end that comes byte by byte', async () => {
   const handshake: Handshake = {
     request: go,
     replies: ({ length }) => Array.from({ length }, () => go),
-    isWhole: ({ length }) => length === 1500,
-    read: () => ({ answer: { kind: 'text', body: 'whole' } }),
+    isComplete: ({ length }) => length === 1500,
+    read: () => ({ response: { kind: 'text', body: 'whole' } }),
   };
   const options = { timeoutMs: 3_600_000, clock: systemClock, dialler, handshake };
   const { signal } = new AbortController();
@@ -117,7 +117,7 @@ it('reads the state of MongoDB from an answer that arrives in pieces', async () 
       socket.write(answer.subarray(0, 3), () => socket.write(answer.subarray(3)));
     });
   });
-  expect(result).toMatchObject({ ok: true, answer: { json: { state: 'secondary' } } });
+  expect(result).toMatchObject({ ok: true, response: { json: { state: 'secondary' } } });
 });
 
 it.each([
@@ -130,7 +130,7 @@ it.each([
 });
 
 it.each([
-  ['in pieces', 'postgresql', { ok: true, answer: { body: 'asks for a password' } }],
+  ['in pieces', 'postgresql', { ok: true, response: { body: 'asks for a password' } }],
   ['with an error', 'postgresql-full', { failure: { detail: 'says "sorry, too many clients already"' } }],
 ])('reads the answer of PostgreSQL %s', async (_, name, expected) => {
   const answer = Buffer.from(recorded(name).base64, 'base64');
@@ -165,7 +165,7 @@ it('logs in to MySQL before its greeting, in the way that it asks for, and says 
       else if (heard.at(-1)?.endsWith('\x01\0\0\0\x01')) socket.write(answer.subarray(loggedIn + 11));
     });
   });
-  expect(result).toMatchObject({ ok: true, answer: { json: { role: 'primary' } } });
+  expect(result).toMatchObject({ ok: true, response: { json: { role: 'primary' } } });
   const [login, noPassword, ...questions] = heard;
   expect(login).toContain('plasmatop\0\0mysql_native_password\0');
   expect(noPassword).toBe('\0\0\0\x03');

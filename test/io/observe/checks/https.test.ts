@@ -10,7 +10,7 @@ import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
-import { BODY_KEPT_CHARS } from '../../../../src/observe/checks/http-answer.ts';
+import { BODY_KEPT_CHARS } from '../../../../src/observe/checks/http-response.ts';
 import { createProber, type Prober, type ProberOptions } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
@@ -65,7 +65,7 @@ describe('a healthy endpoint', () => {
     const result = await look(target(port, jsonSpec()));
     expect(result).toMatchObject({
       ok: true,
-      answer: { kind: 'http', status: 200, json: { status: 'healthy', raft: 'leader', cluster_size: 3 } },
+      response: { kind: 'http', status: 200, json: { status: 'healthy', raft: 'leader', cluster_size: 3 } },
       certificate: {
         subject: 'CN=localhost',
         issuer: 'CN=Test CA',
@@ -116,7 +116,7 @@ describe('a healthy endpoint', () => {
     const { port } = await servers.https(good, (_request, response) => response.end('ok\n'));
     expect(await look(target(port, textSpec()))).toMatchObject({
       ok: true,
-      answer: { status: 200, body: 'ok\n' },
+      response: { status: 200, body: 'ok\n' },
     });
     expect(failureOf(await look(target(port, textSpec({ text: 'fine' }))))).toBe(
       'body: expected "fine", got "ok"',
@@ -193,7 +193,7 @@ describe('connections', () => {
       ...systemClock,
       now: () => systemClock.now() + aheadMs,
       monotonic: () => systemClock.monotonic() + aheadMs,
-      served: systemClock.served,
+      activeMs: systemClock.activeMs,
     };
     const server = await servers.https(good, (_request, response) => response.end(healthy));
     const to = target(server.port, jsonSpec());
@@ -289,8 +289,8 @@ describe('an unhealthy answer', () => {
       '{"status":"unhealthy","raft":"candidate","nested":{"a":1},"list":[1]}',
     );
     expect(failureOf(result)).toBe('status: 503 Service Unavailable');
-    expect(result.answer).toMatchObject({ status: 503, json: { status: 'unhealthy', raft: 'candidate' } });
-    expect(Object.keys((result.answer as { json: object }).json)).toEqual(['status', 'raft']);
+    expect(result.response).toMatchObject({ status: 503, json: { status: 'unhealthy', raft: 'candidate' } });
+    expect(Object.keys((result.response as { json: object }).json)).toEqual(['status', 'raft']);
   });
 
   it.each([
@@ -308,7 +308,7 @@ describe('an unhealthy answer', () => {
   it('is refused if it is not valid UTF-8, but its readable part is shown', async () => {
     const result = await answers(200, Buffer.from([0x7b, 0xff, 0xfe, 0x7d]));
     expect(failureOf(result)).toBe('body: not valid UTF-8');
-    expect(result.answer).toMatchObject({ body: '{\ufffd\ufffd}' });
+    expect(result.response).toMatchObject({ body: '{\ufffd\ufffd}' });
   });
 
   it('is unpacked only up to 64 KiB, and only from gzip', async () => {
@@ -317,13 +317,13 @@ describe('an unhealthy answer', () => {
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
     expect(failureOf(await answers(200, 'x', { 'content-encoding': 'gzip' }))).toBe('body: broken gzip');
     expect(failureOf(await answers(200, 'x', { 'content-encoding': 'br' }))).toMatch(/compressed with br/u);
-    expect(result.answer).toMatchObject({ body: '' });
+    expect(result.response).toMatchObject({ body: '' });
   });
 
   it('is read only up to 64 KiB', async () => {
     const result = await answers(200, Buffer.alloc(1_000_000, 'x'));
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
-    expect(result.answer?.kind === 'http' && result.answer.body.length).toBe(BODY_KEPT_CHARS);
+    expect(result.response?.kind === 'http' && result.response.body.length).toBe(BODY_KEPT_CHARS);
     const exactly = await answers(200, `{"a":"${'x'.repeat(65_536 - 8)}"}`);
     expect(failureOf(exactly)).toBe('none');
     // A wrong status says more than the size of its error page.
@@ -366,7 +366,7 @@ describe('an unhealthy answer', () => {
     });
     const result = await look(target(port, jsonSpec()));
     expect(failureOf(result)).toBe('body: cut short after 10 bytes');
-    expect(result.answer).toMatchObject({ status: 200, body: '{"status":' });
+    expect(result.response).toMatchObject({ status: 200, body: '{"status":' });
     const chunked = await servers.tls(good, (socket) => {
       socket.once('data', () =>
         socket.end('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n5\r\n{"a":\r\n'),
@@ -431,7 +431,7 @@ describe('a node without an answer', () => {
     );
     const halfway = await look(target(half.port, jsonSpec()), prober);
     expect(failureOf(halfway)).toBe('timeout: answer begun, but unfinished after 300 ms');
-    expect(halfway.answer).toMatchObject({ status: 200, body: '{"status":' });
+    expect(halfway.response).toMatchObject({ status: 200, body: '{"status":' });
     // None of the three leaves a connection behind.
     await until(() => silent.open() + mute.open() + half.open() === 0);
   });
@@ -504,7 +504,7 @@ describe('trust in a certificate', () => {
       subject: 'CN=localhost',
       notAfterMs: past.notAfter.getTime(),
     });
-    expect(result.answer).toBeUndefined();
+    expect(result.response).toBeUndefined();
     expect(result.phases.tlsMs).toBeGreaterThanOrEqual(0);
   });
 
@@ -584,7 +584,7 @@ describe('trust in a certificate', () => {
       await ca.issue({ names: ['x'] }),
     ]) {
       const result = await look(await serving(certificate), lax);
-      expect(result).toMatchObject({ ok: true, insecure: true, answer: { status: 200 } });
+      expect(result).toMatchObject({ ok: true, insecure: true, response: { status: 200 } });
       expect(result.certificate).toBeDefined();
     }
     expect(await look(target(await servers.closedPort(), jsonSpec()), lax)).toMatchObject({
@@ -616,14 +616,16 @@ describe('trust in a certificate', () => {
 describe('what a single service asks for', () => {
   it('is presented to it alone: headers, authority and client certificate', async () => {
     const other = await createTestCa();
-    const [server, client] = [await other.issue(), await other.issue({ names: ['console'] })];
+    const server = await other.issue();
+    const client = await other.issue({ names: ['console'] });
     const seen: IncomingHttpHeaders[] = [];
     const answer: RequestListener = (request, response) => {
       seen.push(request.headers);
       response.end(healthy);
     };
     const strict = { ...server, ca: other.cert, requestCert: true, rejectUnauthorized: true };
-    const [own, common] = [await servers.https(strict, answer), await servers.https(good, answer)];
+    const own = await servers.https(strict, answer);
+    const common = await servers.https(good, answer);
     const headers = { authorization: 'Bearer s3cr3t-t0k3n', accept: 'application/json' };
     const prober = proberWith({
       credentials: new Map([['etcd', { headers, ca: other.cert, ...client }]]),
@@ -645,7 +647,7 @@ describe('what a single service asks for', () => {
     expect(JSON.stringify(result)).not.toContain('s3cr3t');
     expect(result).toMatchObject({
       failure: { detail: '302 Found, redirects to /login?token=***' },
-      answer: { json: { status: 'healthy', token: '***' } },
+      response: { json: { status: 'healthy', token: '***' } },
     });
   });
 });

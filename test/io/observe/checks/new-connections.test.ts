@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import { type AddressInfo, createServer as createListener, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { DOOR } from '../../../../src/model/topology.ts';
+import { ENTRY_POINT_SERVICE } from '../../../../src/model/topology.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, target } from '../../../unit/observe/checks/target.ts';
@@ -62,7 +62,7 @@ it('comes to a door as a new client each time', async () => {
   });
   const door = {
     ...target((server.address() as AddressInfo).port, jsonSpec({ kind: 'http' })),
-    service: DOOR,
+    service: ENTRY_POINT_SERVICE,
   };
   const { signal } = new AbortController();
   await prober.probe(door, signal);
@@ -104,7 +104,7 @@ it.each(['its own', 'another'])(
     // The page for a login says nothing about the service.
     expect(await prober.probe(target(port, jsonSpec({ kind: 'http', path: '/' })), signal)).toMatchObject({
       ok: false,
-      answer: { status: 302 },
+      response: { status: 302 },
     });
   },
 );

@@ -3,9 +3,9 @@ import { syncBuiltinESMExports } from 'node:module';
 import { type Answer, decode, encode } from 'dns-packet';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { connectToHost } from '../../../../src/observe/checks/connect.ts';
 import { overdueFailure } from '../../../../src/observe/checks/failure.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
-import { reach } from '../../../../src/observe/checks/reach.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { createTestCa, type Issued } from '../../../helpers/tls.ts';
 import { dnsSpec, jsonSpec, target } from '../../../unit/observe/checks/target.ts';
@@ -72,7 +72,7 @@ describe('a node whose name has several addresses', () => {
     const tried: string[] = [];
     const closed: string[] = [];
     const reached = await new Promise((resolve, reject) => {
-      reach<string>({
+      connectToHost<string>({
         host: 'node01',
         onResolved: () => tried.push('resolved'),
         attempt: ({ address }, { onReached }) => {
@@ -93,7 +93,7 @@ describe('a node whose name has several addresses', () => {
     resolveTo('192.0.2.1', '192.0.2.2');
     let answer = (): void => {};
     const reached = await new Promise((resolve, reject) => {
-      reach<string>({
+      connectToHost<string>({
         host: 'node01',
         onResolved: () => {},
         attempt: ({ address }, { onReached }) => {
@@ -112,7 +112,7 @@ describe('a node whose name has several addresses', () => {
     resolveTo('192.0.2.1', '192.0.2.2');
     const refused = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
     const tried: string[] = [];
-    const reaching = reach({
+    const reaching = connectToHost({
       host: 'node01',
       onResolved: () => {},
       attempt: ({ address }, { onFailed }) => {

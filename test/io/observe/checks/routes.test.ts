@@ -6,7 +6,7 @@ import { connect as connectTo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { chooseAmong, chooseChecks } from '../../../../src/discovery/choose-checks.ts';
+import { chooseChecks, chooseChecksAmongMembers } from '../../../../src/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/discovery/draft.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -14,7 +14,7 @@ import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import type { KnownRoutes } from '../../../../src/observe/checks/routes.ts';
 import { createRoutes } from '../../../../src/observe/checks/routes.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
@@ -43,7 +43,7 @@ type Asked = Partial<CheckTarget> & { readonly timeoutMs?: number };
 const linksOf = async (options: readonly string[], ...settings: readonly string[]) => {
   const { configFile, close } = await startSshd(...settings);
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-routes-'));
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: ['node01', 'node02'].map((name) => ({ name, target: 'node01' })),
     ssh: { configFile, options, connectTimeoutMs: 5000, maxChannels: 4 },
     runtimeDir,
@@ -51,17 +51,17 @@ const linksOf = async (options: readonly string[], ...settings: readonly string[
     onState: () => {},
   });
   cleanups.push(async () => {
-    await links.close();
+    await connections.close();
     await close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
-  return { links, configFile };
+  return { connections, configFile };
 };
 
 /** Returns a function that opens a prober, as a console does at its start and whenever its configuration changes. */
 const probersOf = async (options: readonly string[] = JUMP, ...settings: readonly string[]) => {
-  const { links } = await linksOf(options, ...settings);
-  await links.preflight({ interactive: false, write: () => {} });
+  const { connections } = await linksOf(options, ...settings);
+  await connections.preflight({ interactive: false, write: () => {} });
   const knownRoutes: KnownRoutes = new WeakMap();
   return (): Prober => {
     const prober = createProber({
@@ -69,7 +69,7 @@ const probersOf = async (options: readonly string[] = JUMP, ...settings: readonl
       timeoutMs: 8000,
       clock: systemClock,
       random: () => 0.5,
-      link: links.link,
+      connection: connections.connection,
       knownRoutes,
     });
     cleanups.push(() => prober.close());
@@ -197,7 +197,8 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
     async (node) => {
       const openProber = await probersOf();
       const host = '127.0.0.2';
-      const [port, other] = [await open(), await open()];
+      const port = await open();
+      const other = await open();
       const route = await openAt(host, port);
       await openAt(host, other);
       let ask = askWith(openProber());
@@ -251,7 +252,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
     const port = await serve((path) => (path === '/health' ? 200 : 404));
     const [some] = draftOf(shop()).services;
     if (some === undefined) throw new Error('the shop has no services');
-    const service = { ...some, known: undefined, ports: new Map([['node01', [port]]]) };
+    const service = { ...some, software: undefined, ports: new Map([['node01', [port]]]) };
     const at = { node: 'node01', host: UNKNOWN };
     const chosen = await chooseChecks(
       { ...service, localPorts: [], peerPorts: [] },
@@ -272,12 +273,12 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches without a jump host', () => {
   it('is known to be behind one once ssh connects with a changed ssh_config', async () => {
-    const { links, configFile } = await linksOf([]);
-    const link = links.link('node01');
-    expect(await link?.isIndirect()).toBe(false);
+    const { connections, configFile } = await linksOf([]);
+    const connection = connections.connection('node01');
+    expect(await connection?.isIndirect()).toBe(false);
     appendFileSync(configFile, 'Host node01\n  ProxyJump jump\n');
-    await links.preflight({ interactive: false, write: () => {} });
-    expect(await link?.isIndirect()).toBe(true);
+    await connections.preflight({ interactive: false, write: () => {} });
+    expect(await connection?.isIndirect()).toBe(true);
   });
 
   it('has a port that answers only on the node, if the same port of a peer is open', async () => {
@@ -294,16 +295,16 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
 
   it('reports a timeout without waiting for a login that is still in progress', async () => {
     const silentSshd = await open();
-    const { links } = await linksOf([`Port=${silentSshd}`]);
-    void links.link('node01')?.run(['true'], { timeoutMs: 5000 });
-    await expect.poll(() => links.link('node01')?.state().state).toBe('connecting');
-    const check = createRoutes(new WeakMap(), links.link, systemClock);
+    const { connections } = await linksOf([`Port=${silentSshd}`]);
+    void connections.connection('node01')?.run(['true'], { timeoutMs: 5000 });
+    await expect.poll(() => connections.connection('node01')?.state().state).toBe('connecting');
+    const check = createRoutes(new WeakMap(), connections.connection, systemClock);
     const routes: CheckTarget['via'][] = [];
     const probe = async ({ node, via }: CheckTarget): Promise<ProbeResult> => {
       routes.push(via);
       const timing = { atMs: 0, phases: { totalMs: 0 } };
       return node === 'node02'
-        ? { ...timing, ok: true, answer: { kind: 'tcp' } }
+        ? { ...timing, ok: true, response: { kind: 'tcp' } }
         : { ...timing, ok: false, failure: { kind: 'timeout', detail: '' } };
     };
 
@@ -319,11 +320,11 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     const [some] = draftOf(shop()).services;
     if (some === undefined) throw new Error('the shop has no services');
     const ports = new Map(['node01', 'node02'].map((node) => [node, [port]]));
-    const service = { ...some, known: undefined, ports, localPorts: [], peerPorts: [] };
+    const service = { ...some, software: undefined, ports, localPorts: [], peerPorts: [] };
     const closed = { node: 'node01', host: '127.0.0.2' };
     const hostsWith = async (host: string) =>
       (
-        await chooseAmong(
+        await chooseChecksAmongMembers(
           service,
           closed,
           [closed, { node: 'node02', host }],

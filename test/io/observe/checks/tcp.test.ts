@@ -20,7 +20,7 @@ describe('the TCP probe', () => {
   it.each(['127.0.0.1', '::1'])('connects to %s and closes again', async (host) => {
     const server = await servers.tcp((socket) => socket.resume(), host);
     const result = await prober.probe(target(server.port, spec, { host }), never);
-    expect(result).toMatchObject({ ok: true, answer: { kind: 'tcp' } });
+    expect(result).toMatchObject({ ok: true, response: { kind: 'tcp' } });
     expect(result.phases.connectMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs).toBeUndefined();
     while (server.accepted() !== 1 || server.open() !== 0)

@@ -35,7 +35,7 @@ describe('the TLS probe', () => {
     const result = await prober.probe(target(server.port, spec), never);
     expect(result).toMatchObject({
       ok: true,
-      answer: { kind: 'tcp' },
+      response: { kind: 'tcp' },
       certificate: { subject: 'CN=localhost', issuer: 'CN=Test CA' },
     });
     expect(result.phases.tlsMs).toBeGreaterThanOrEqual(0);

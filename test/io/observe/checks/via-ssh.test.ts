@@ -8,13 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Answer, streamDecode, streamEncode } from 'dns-packet';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known-software.ts';
 import { chooseCommands } from '../../../../src/discovery/choose-commands.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { CheckSpec } from '../../../../src/model/topology.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
-import { createLinks, type Links } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool, type SshPool } from '../../../../src/observe/ssh/pool.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
 import { createTestCa } from '../../../helpers/tls.ts';
@@ -35,7 +35,7 @@ const over = (port: number, spec: CheckSpec, host = '127.0.0.1'): CheckTarget =>
   target(port, spec, { host, via: 'ssh' });
 
 type Bench = {
-  readonly links: Links;
+  readonly connections: SshPool;
   readonly prober: Prober;
   /** The ssh processes of this bench. */
   readonly clients: () => readonly { readonly pid: number; readonly args: string }[];
@@ -43,7 +43,7 @@ type Bench = {
 
 const connect = (configFile: string, ca?: string): Bench => {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-way-'));
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: { configFile, options: [], connectTimeoutMs: 5000, maxChannels: 4 },
     runtimeDir,
@@ -55,11 +55,11 @@ const connect = (configFile: string, ca?: string): Bench => {
     timeoutMs: 8000,
     clock: systemClock,
     random: () => 0.5,
-    link: links.link,
+    connection: connections.connection,
   });
   cleanups.push(async () => {
     await prober.close();
-    await links.close();
+    await connections.close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
   const clients: Bench['clients'] = () =>
@@ -67,7 +67,7 @@ const connect = (configFile: string, ca?: string): Bench => {
       .split('\n')
       .filter((line) => line.includes(runtimeDir) && /^\s*\d+ ssh /u.test(line))
       .map((line) => ({ pid: Number.parseInt(line, 10), args: line }));
-  return { links, prober, clients };
+  return { connections, prober, clients };
 };
 
 const serve = async (...settings: readonly string[]): Promise<string> => {
@@ -86,14 +86,14 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     const info = { kind: 'line', id: 'state', port: 6379, send: ['INFO'], fields } as const;
     expect(await prober.probe(over(port, info), never)).toMatchObject({
       ok: true,
-      answer: { json: { role: 'master' } },
+      response: { json: { role: 'master' } },
     });
   });
 
   it('passes when the port on the node accepts, is refused when it does not, and leaves no process', async () => {
     const { prober, clients } = connect(await serve());
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true, answer: { kind: 'tcp' } });
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true, response: { kind: 'tcp' } });
     // The server may hear of it after the client.
     await expect.poll(accepted).toBe(1);
     const closed = await servers.closedPort();
@@ -108,7 +108,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
 
   it('keeps one HTTPS connection open for all polls, and verifies the certificate', async () => {
     const ca = await createTestCa();
-    const { prober, links, clients } = connect(await serve('MaxSessions 2'), ca.cert);
+    const { prober, connections, clients } = connect(await serve('MaxSessions 2'), ca.cert);
     const good = await ca.issue({ names: ['127.0.0.1'] });
     const { port, accepted, cut } = await servers.https(good, (_, response) => {
       response.end('{"status":"healthy"}');
@@ -121,7 +121,9 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
       failure: { kind: 'tls-name' },
     });
     // It takes none of the sessions that sshd allows.
-    const running = ['a', 'b'].map((word) => links.link('node01')?.run(['echo', word], { timeoutMs: 8000 }));
+    const running = ['a', 'b'].map((word) =>
+      connections.connection('node01')?.run(['echo', word], { timeoutMs: 8000 }),
+    );
     for (const ran of await Promise.all(running)) expect(ran).toMatchObject({ ok: true });
     cut();
     expect(await prober.probe(to, never)).toMatchObject({ ok: true });
@@ -143,7 +145,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     );
     expect(await prober.probe(over(port, dnsSpec()), never)).toMatchObject({
       ok: true,
-      answer: { rcode: 'NOERROR', addresses: ['127.0.0.1'] },
+      response: { rcode: 'NOERROR', addresses: ['127.0.0.1'] },
     });
     const silent = await servers.tcp((socket) => socket.end());
     expect(await prober.probe(over(silent.port, dnsSpec()), never)).toMatchObject({
@@ -163,7 +165,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     const { port } = server.address() as AddressInfo;
     const spec = { kind: 'grpc', id: 'health', port, service: '', tls: false } as const;
     for (const _ of ['a new connection', 'the same']) {
-      expect(await prober.probe(over(port, spec), never)).toMatchObject({ answer: { state: 'SERVING' } });
+      expect(await prober.probe(over(port, spec), never)).toMatchObject({ response: { state: 'SERVING' } });
     }
   });
 
@@ -193,15 +195,15 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
   });
 
   it('works again after the connection has ended', async () => {
-    const { prober, links, clients } = connect(await serve());
+    const { prober, connections, clients } = connect(await serve());
     const { port } = await servers.tcp((socket) => socket.resume());
     expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
     const [master] = clients();
     if (master === undefined) throw new Error('no master');
     process.kill(master.pid, 'SIGKILL');
-    await waitFor(() => expect(links.states().get('node01')?.state).toBe('failed'));
+    await waitFor(() => expect(connections.states().get('node01')?.state).toBe('failed'));
     expect(await prober.probe(over(port, tcp), never)).toMatchObject({ failure: { kind: 'ssh' } });
-    await waitFor(() => expect(links.states().get('node01')?.state).toBe('up'));
+    await waitFor(() => expect(connections.states().get('node01')?.state).toBe('up'));
     expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
   });
 });
@@ -224,7 +226,7 @@ describe('a command as a check', () => {
     const { prober } = connect(await serve('MaxSessions 2'));
     const words = ['a; b', '$(c)', '*', "'"];
     const results = await Promise.all(words.map((word) => run(prober, ['echo', word])));
-    expect(results).toMatchObject(words.map((body) => ({ ok: true, answer: { body } })));
+    expect(results).toMatchObject(words.map((body) => ({ ok: true, response: { body } })));
     expect(await run(prober, ['sh', '-c', 'echo no leader >&2; exit 3'])).toMatchObject({
       failure: { kind: 'status', detail: 'no leader' },
     });
@@ -241,7 +243,7 @@ describe('a command as a check', () => {
     );
     const known: KnownSoftware = { units: ['mine'], checks: [], commands };
     const chosen = await chooseCommands(
-      { name: 'mine', known },
+      { name: 'mine', software: known },
       { node: 'node01', host: 'node01' },
       [],
       prober,

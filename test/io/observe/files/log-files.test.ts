@@ -14,16 +14,16 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { repeatingErrors, type Tally } from '../../../../src/logs/error-tally.ts';
+import { type ErrorTally, repeatingErrors } from '../../../../src/logs/error-tally.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
-import { logFilesCollector } from '../../../../src/observe/files/collector.ts';
-import { listFiles } from '../../../../src/observe/files/finder.ts';
+import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { listLogFiles } from '../../../../src/observe/files/finder.ts';
+import { logFilesCollector } from '../../../../src/observe/files/log-files-collector.ts';
 import { readFiles, searchFiles } from '../../../../src/observe/files/read-lines.ts';
-import type { Blindness } from '../../../../src/observe/systemd/blind-spots.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
-const OWNERS = { units: ['nginx.service', 'shop.service'], proxies: ['nginx.service'], given: [] };
+const OWNERS = { units: ['nginx.service', 'shop.service'], proxies: ['nginx.service'], topologyPaths: [] };
 const ASK = { units: [], lines: 100 };
 
 /** `edit` changes the output of each command. All files belong to the account www-data. */
@@ -51,7 +51,7 @@ const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) 
     run: (words: string[]) => runLine(remoteCommand(words)),
     state: () => ({ state: 'up' }),
   };
-  const blind: Blindness[] = [];
+  const blind: BlindSpotReason[] = [];
   return { root, append, blind, shell: shellOn(link as never, {}, (found) => blind.push(...found)) };
 };
 
@@ -85,9 +85,9 @@ test('finds files by name, setting, logrotate, account and topology, and no othe
     '/etc/systemd/system/shop.service.d/log.conf': 'StandardOutput=append:/srv/out/stdout.txt\n',
     '/etc/logrotate.d/shop': '/srv/rotated/*.log {\n  postrotate\n    /srv/secret.env\n  endscript\n}\n',
   });
-  const listing = await listFiles(shell, {
+  const listing = await listLogFiles(shell, {
     ...OWNERS,
-    given: [{ unit: 'nginx.service', value: '/srv/given/*.log' }],
+    topologyPaths: [{ unit: 'nginx.service', value: '/srv/given/*.log' }],
   });
   expect(Object.fromEntries(listing?.files.map(({ path, unit }) => [path, unit]) ?? [])).toEqual(expected);
 });
@@ -95,7 +95,7 @@ test('finds files by name, setting, logrotate, account and topology, and no othe
 test("gives a file in a web server's folder to that server, even if it has the name of another unit", async () => {
   const { shell } = fakeNode({ '/var/log/nginx/shop.log': 'x\n' });
   const cache = { units: OWNERS.units.join(), servers: new Map([['nginx.service', { program: 'nginx' }]]) };
-  expect((await listFiles(shell, OWNERS, cache))?.files).toMatchObject([{ unit: 'nginx.service' }]);
+  expect((await listLogFiles(shell, OWNERS, cache))?.files).toMatchObject([{ unit: 'nginx.service' }]);
 });
 
 test('follows a file once across a rename, a truncation and its deletion', async () => {
@@ -139,7 +139,7 @@ test('reads and searches only the end of a file of 5 GB, and searches access log
   const { entries } = await readFiles(shell, OWNERS, ASK);
   expect([entries.length, entries.at(-1)?.line.text]).toEqual([200, 'a NEEDLE at the end']);
   const found = await searchFiles(shell, OWNERS, 'needle', ASK);
-  expect(found).toMatchObject({ isCut: true, hasFailed: false });
+  expect(found).toMatchObject({ isTruncated: true, hasFailed: false });
   expect(found.entries.map(({ line }) => line.text).toSorted()).toEqual([
     'GET /needle',
     'a NEEDLE at the end',
@@ -153,7 +153,7 @@ test('names a file that a search could not read', async () => {
 });
 
 const collect = async ({ shell }: ReturnType<typeof fakeNode>) => {
-  const fileTallies = new Map<string, Tally>();
+  const fileTallies = new Map<string, ErrorTally>();
   const snapshot = { atMs: Date.now(), monotonicMs: 3_600_000, units: [] };
   await collectorOn(
     logFilesCollector,

@@ -1,10 +1,10 @@
 /** Tests how often a plain TCP check connects, with a real port and the real `ss` of this machine behind ssh. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { targetOf } from '../../../../src/discovery/chosen-check.ts';
+import { probeTargetOf } from '../../../../src/discovery/chosen-check.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
-import { withQuietPorts } from '../../../../src/observe/poll/quiet-ports.ts';
+import { withPassivePortChecks } from '../../../../src/observe/poll/passive-port-checks.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { answer, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
@@ -16,22 +16,23 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
   const service = await servers.tcp((socket) => socket.resume());
   const ssh = await startSshServer(node);
   onTestFinished(ssh.close);
-  const { link } = linksTo(ssh.configFile);
-  await link.run(['true'], { timeoutMs: 30_000 });
+  const { connection } = linksTo(ssh.configFile);
+  await connection.run(['true'], { timeoutMs: 30_000 });
   const prober = createProber({
     tls: { insecure: false },
     timeoutMs: 30_000,
     clock: systemClock,
     random: Math.random,
   });
-  const lists = vi.spyOn(link, 'runLine');
-  let [nowMs, connects] = [0, 0];
-  const probe = withQuietPorts({
+  const lists = vi.spyOn(connection, 'runLine');
+  let nowMs = 0;
+  let connects = 0;
+  const probe = withPassivePortChecks({
     probe: (...check) => {
       connects += 1;
       return prober.probe(...check);
     },
-    link: () => link,
+    connection: () => connection,
     intervalMs: 2000,
     clock: { ...systemClock, monotonic: () => nowMs },
   });
@@ -41,7 +42,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     port: service.port,
     slow: '20s',
   } as const;
-  const usual = targetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
+  const usual = probeTargetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
   const target = { ...usual, spec: { ...usual.spec, intervalMs } };
   const poll = (afterMs = 1200) => {
     nowMs += afterMs;
@@ -54,7 +55,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
 describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
   it('connects once while the node says that the port listens, and again after a while', async () => {
     const { poll, connects } = await watch();
-    expect(await poll()).toMatchObject({ answer: { isListed: true } });
+    expect(await poll()).toMatchObject({ response: { isListed: true } });
     expect(connects()).toBe(1);
     await poll(RENEW_MS);
     expect(connects()).toBe(2);
@@ -65,7 +66,7 @@ describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
     lists.mockClear();
     await poll(RENEW_MS);
     expect(lists).not.toHaveBeenCalled();
-    expect(await poll()).toMatchObject({ answer: { isListed: true } });
+    expect(await poll()).toMatchObject({ response: { isListed: true } });
   });
 
   it('fails at the next poll when the port is closed', async () => {

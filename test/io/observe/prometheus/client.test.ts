@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { USUAL_NAMES } from '../../../../src/config/credentials.ts';
+import { DEFAULT_SERIES_NAMES } from '../../../../src/config/credentials.ts';
 import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
 
 it('hides a token that a refusal repeats', async () => {
@@ -14,7 +14,7 @@ it('hides a token that a refusal repeats', async () => {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const client = createPrometheusClient({
-    ...USUAL_NAMES,
+    ...DEFAULT_SERIES_NAMES,
     url,
     headers: { authorization: 'Bearer s3cr3t/t0k3n' },
   });
@@ -22,5 +22,5 @@ it('hides a token that a refusal repeats', async () => {
     await client.close();
     await once(server.close(), 'close');
   });
-  expect(await client.ask('up')).toMatchObject({ problem: 'Prometheus answers 401: bad token ***' });
+  expect(await client.runQuery('up')).toMatchObject({ problem: 'Prometheus answers 401: bad token ***' });
 });

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { judgeFleet } from '../../../../src/diagnose/fleet/judge.ts';
+import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
 import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 import { topologyOf } from '../../../unit/diagnose/shop.ts';
@@ -52,9 +52,9 @@ it.skipIf(toolOrSkip('prometheus'))('counts no dead service as working, however 
   ] as const) {
     const prometheus = { select: `cluster="${cluster}"`, job: 'node', node, scrapeMs: 60_000 };
     const client = createPrometheusClient({ ...prometheus, url, headers: {} });
-    const looked = await client.look({ prometheus, topology, cluster });
+    const looked = await client.pollFleet({ prometheus, topology, cluster });
     await client.close();
-    const fleet = looked.ok ? judgeFleet({ topology, labels: { node }, answers: looked.answers }) : looked;
+    const fleet = looked.ok ? evaluateFleet({ topology, labels: { node }, results: looked.answers }) : looked;
     expect(fleet, cluster).toMatchObject({
       sentence,
       nodes: 3,

@@ -8,20 +8,20 @@ import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import {
   ageQuery,
   membersQuery,
-  namelessQuery,
   probesQuery,
   queriesOf,
   recordedQuery,
   recordingRules,
   scrapeQuery,
   statesQuery,
-  strangersQuery,
   unitsQuery,
-  type Watched,
+  unlabelledNodesQuery,
+  unmatchedProbesQuery,
+  type WatchedFleet,
 } from '../../../../src/observe/prometheus/queries.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
-const watchedBy = (node: string, select: string): Watched => ({
+const watchedBy = (node: string, select: string): WatchedFleet => ({
   prometheus: { job: 'node', node, group: 'rack', select, scrapeMs: 15_000 },
   topology: builtinTopology(),
   cluster: 'prod "1"',
@@ -51,13 +51,13 @@ describe.skipIf(toolOrSkip('promtool'))('the questions to Prometheus', () => {
       ageQuery(watched, false),
       membersQuery(watched, { unit: 'iam.service' }),
       membersQuery(watched, { unit: 'ceph-mon@*.service' }),
-      namelessQuery(watched),
+      unlabelledNodesQuery(watched),
       probesQuery(watched, hosts),
       probesQuery(watched, hosts, 1),
       recordedQuery(watched, ['nodes', 'units']),
       scrapeQuery(watched),
       statesQuery(watched, hosts),
-      strangersQuery(watched),
+      unmatchedProbesQuery(watched),
       unitsQuery(watched, 'fe80::7'),
     ];
     const rules = questions.map((expr, index) => ({ record: `question:${index}`, expr }));

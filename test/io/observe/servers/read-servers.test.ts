@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { chmodSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readServers } from '../../../../src/observe/servers/read-servers.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { configuredNode, shownUnit, UNIT } from '../../../helpers/configured-node.ts';
 
 it.each([
@@ -27,7 +27,7 @@ it('leaves out a unit that is not running', async () => {
 
 it('resolves with undefined if the node does not answer', async () => {
   const runLine = async () => ({ ok: false, failure: { kind: 'closed', detail: '', remedy: '' } });
-  expect(await readServers(shellOn({ runLine } as unknown as Link), [UNIT])).toBeUndefined();
+  expect(await readServers(shellOn({ runLine } as unknown as SshConnection), [UNIT])).toBeUndefined();
 });
 
 it("prefers the running process's command line to the unit's", async () => {
@@ -101,7 +101,7 @@ it('uses an answer that was cut off, and says that it is incomplete', async () =
     const ran = await node.shellWith().run(line);
     return ran.ok ? { ...ran, stdout: ran.stdout.replace(/(?<=:808)0.*/su, '') } : ran;
   };
-  const servers = await readServers(shellOn({ runLine } as unknown as Link), [UNIT]);
+  const servers = await readServers(shellOn({ runLine } as unknown as SshConnection), [UNIT]);
   expect(servers?.get(UNIT)?.configuration).toMatchObject({
     listeners: [{ ports: [80] }],
     problems: [{ path: `${node.root}/a.cfg`, why: expect.stringContaining('only in part') }],

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import type { LinkState } from '../../../../src/model/observation.ts';
-import { createLinks, type Links, type SshSettings } from '../../../../src/observe/ssh/control.ts';
+import type { SshState } from '../../../../src/model/observation.ts';
 import { testLogin } from '../../../../src/observe/ssh/login-test.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { createSshPool, type SshPool, type SshSettings } from '../../../../src/observe/ssh/pool.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import {
   answer,
   type SshServer,
@@ -38,26 +38,26 @@ const settings = (configFile: string, changes: Partial<SshSettings> = {}): SshSe
 });
 
 type Bench = {
-  readonly links: Links;
-  readonly link: Link;
-  readonly states: LinkState[];
+  readonly connections: SshPool;
+  readonly connection: SshConnection;
+  readonly states: SshState[];
   readonly runtimeDir: string;
 };
 
 const bench = (configFile: string, changes?: Partial<SshSettings>): Bench => {
-  const states: LinkState[] = [];
+  const states: SshState[] = [];
   const runtimeDir = runtime();
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: settings(configFile, changes),
     runtimeDir,
     clock: systemClock,
     onState: (_node, state) => states.push(state),
   });
-  cleanups.push(() => links.close());
-  const link = links.link('node01');
-  if (link === undefined) throw new Error('no link');
-  return { links, link, states, runtimeDir };
+  cleanups.push(() => connections.close());
+  const connection = connections.connection('node01');
+  if (connection === undefined) throw new Error('no link');
+  return { connections, connection, states, runtimeDir };
 };
 
 const serve = async (options?: SshServerOptions): Promise<SshServer> => {
@@ -66,8 +66,8 @@ const serve = async (options?: SshServerOptions): Promise<SshServer> => {
   return server;
 };
 
-const failureOf = async (link: Link, timeoutMs = 8000) => {
-  const result = await link.run(['true'], { timeoutMs });
+const failureOf = async (connection: SshConnection, timeoutMs = 8000) => {
+  const result = await connection.run(['true'], { timeoutMs });
   if (result.ok) throw new Error('it ran');
   return result.failure;
 };
@@ -80,9 +80,11 @@ const sshProcessesUsing = (text: string): string[] =>
 describe('one connection for many commands', () => {
   it('is one TCP connection, and every word of a command is quoted', async () => {
     const server = await serve();
-    const { link, states } = bench(server.configFile);
+    const { connection, states } = bench(server.configFile);
     const words = ['printf', '%s|', 'a b', "it's", '$HOME', '`id`', '; false', ''];
-    const results = await Promise.all(Array.from({ length: 12 }, () => link.run(words, { timeoutMs: 8000 })));
+    const results = await Promise.all(
+      Array.from({ length: 12 }, () => connection.run(words, { timeoutMs: 8000 })),
+    );
     for (const result of results) {
       expect(result).toMatchObject({
         ok: true,
@@ -97,8 +99,8 @@ describe('one connection for many commands', () => {
 
   it('returns exit codes and stderr, and 255 for a command that was ended by a signal', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile);
-    const run = (line: string) => link.runLine(line, { timeoutMs: 8000 });
+    const { connection } = bench(server.configFile);
+    const run = (line: string) => connection.runLine(line, { timeoutMs: 8000 });
     expect(await run('echo out; echo err >&2; exit 3')).toMatchObject({
       ok: true,
       exitCode: 3,
@@ -112,16 +114,16 @@ describe('one connection for many commands', () => {
 
   it('reads both outputs to their end, but keeps no more than maxBytes', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile);
+    const { connection } = bench(server.configFile);
     const line = 'head -c 5000000 /dev/zero | tr "\\0" x >&2; head -c 5000000 /dev/zero | tr "\\0" y; exit 7';
-    const result = await link.runLine(line, { timeoutMs: 20_000, maxBytes: 1000 });
+    const result = await connection.runLine(line, { timeoutMs: 20_000, maxBytes: 1000 });
     expect(result).toMatchObject({ ok: true, exitCode: 7, stdout: 'y'.repeat(1000), truncated: true });
   });
 
   it('removes control characters from stderr, and accepts bytes that are not UTF-8', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile);
-    const result = await link.runLine(`printf 'a\\377b'; printf '\\033]52;c;AAAA\\007x' >&2`, {
+    const { connection } = bench(server.configFile);
+    const result = await connection.runLine(`printf 'a\\377b'; printf '\\033]52;c;AAAA\\007x' >&2`, {
       timeoutMs: 8000,
     });
     expect(result).toMatchObject({ ok: true, stdout: 'a\ufffdb', stderr: '·x' });
@@ -131,11 +133,14 @@ describe('one connection for many commands', () => {
     const server = await serve();
     const release: (() => void)[] = [];
     server.handle((_command, channel) => void release.push(() => answer(channel, 0)));
-    const { link } = bench(server.configFile, { maxChannels: 2 });
-    expect(link.spareChannels()).toBe(1);
-    const first = [link.run(['a'], { timeoutMs: 20_000 }), link.run(['b'], { timeoutMs: 20_000 })];
+    const { connection } = bench(server.configFile, { maxChannels: 2 });
+    expect(connection.spareChannels()).toBe(1);
+    const first = [
+      connection.run(['a'], { timeoutMs: 20_000 }),
+      connection.run(['b'], { timeoutMs: 20_000 }),
+    ];
     await waitFor(() => expect(release).toHaveLength(2));
-    const third = await link.run(['c'], { timeoutMs: 100 });
+    const third = await connection.run(['c'], { timeoutMs: 100 });
     expect(third).toMatchObject({ ok: false, sent: false, failure: { kind: 'busy' } });
     for (const end of release) end();
     for (const result of await Promise.all(first)) expect(result).toMatchObject({ ok: true, exitCode: 0 });
@@ -148,14 +153,14 @@ describe("an operator's own settings in ssh_config", () => {
   it('do not send a connection to the background or take the input from commands', async () => {
     const config = ['ForkAfterAuthentication yes', 'StdinNull yes', 'SessionType none'];
     const server = await serve({ config });
-    const { links, link, runtimeDir } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    const opened = await link.open(['cat']);
+    const { connections, connection, runtimeDir } = bench(server.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const opened = await connection.open(['cat']);
     if (!opened.ok) throw new Error(opened.failure.detail);
     opened.command.stdin.end('heard');
     expect(await text(opened.command.stdout)).toBe('heard');
     expect(server.connections()).toBe(1);
-    await links.close();
+    await connections.close();
     expect(sshProcessesUsing(runtimeDir)).toEqual([]);
     await waitFor(() => expect(server.open()).toBe(0));
   });
@@ -174,53 +179,53 @@ describe("an operator's own settings in ssh_config", () => {
     );
     vi.stubEnv('PATH', `${old}:${path}`);
     cleanups.push(() => vi.unstubAllEnvs());
-    const { link } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const { connection } = bench(server.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
   });
 });
 
 describe('a change of the configured nodes', () => {
   it('keeps the connections of remaining nodes, and closes those of removed nodes', async () => {
     const server = await serve();
-    const { links, link, runtimeDir } = bench(server.configFile);
-    await link.run(['true'], { timeoutMs: 8000 });
-    links.update([
+    const { connections, connection, runtimeDir } = bench(server.configFile);
+    await connection.run(['true'], { timeoutMs: 8000 });
+    connections.update([
       { name: 'node01', target: 'node01' },
       { name: 'other', target: 'node01' },
     ]);
-    expect(links.link('node01')).toBe(link);
-    const other = links.link('other');
+    expect(connections.connection('node01')).toBe(connection);
+    const other = connections.connection('other');
     expect(await other?.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     expect(server.connections()).toBe(2);
 
-    links.update([{ name: 'node01', target: 'node01' }]);
-    expect(links.link('other')).toBeUndefined();
-    expect([...links.states().keys()]).toEqual(['node01']);
+    connections.update([{ name: 'node01', target: 'node01' }]);
+    expect(connections.connection('other')).toBeUndefined();
+    expect([...connections.states().keys()]).toEqual(['node01']);
     await waitFor(() => expect(sshProcessesUsing(runtimeDir)).toHaveLength(1));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     expect(server.connections()).toBe(2);
 
     // The same name with another target needs another connection.
-    links.update([{ name: 'node01', target: '127.0.0.1' }]);
-    expect(links.link('node01')).not.toBe(link);
+    connections.update([{ name: 'node01', target: '127.0.0.1' }]);
+    expect(connections.connection('node01')).not.toBe(connection);
   });
 });
 
 describe('a connection by the real ssh client', () => {
   it('fails with an unknown host key', async () => {
-    const { link } = bench((await serve({ known: 'nothing' })).configFile);
-    expect(await failureOf(link)).toMatchObject({ kind: 'host-key-unknown' });
+    const { connection } = bench((await serve({ known: 'nothing' })).configFile);
+    expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-unknown' });
   });
 
   it('fails with a changed host key', async () => {
-    const { link } = bench((await serve({ known: 'wrong' })).configFile);
-    expect(await failureOf(link)).toMatchObject({ kind: 'host-key-changed' });
+    const { connection } = bench((await serve({ known: 'wrong' })).configFile);
+    expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-changed' });
   });
 
   it('fails with a wrong key', async () => {
-    const { link, states } = bench((await serve({ wrongKey: true })).configFile);
-    const failure = await failureOf(link);
+    const { connection, states } = bench((await serve({ wrongKey: true })).configFile);
+    const failure = await failureOf(connection);
     expect(failure).toMatchObject({ kind: 'auth', detail: 'ops@127.0.0.1: Permission denied (publickey).' });
     expect(states.at(-1)).toMatchObject({ state: 'failed', failure });
   });
@@ -240,8 +245,8 @@ describe('a connection by the real ssh client', () => {
     ['Closed until 5 pm.', 'auth', /rejects this account/],
   ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
     const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
-    const { link } = bench(server.configFile);
-    expect(await failureOf(link)).toMatchObject({
+    const { connection } = bench(server.configFile);
+    expect(await failureOf(connection)).toMatchObject({
       kind,
       detail: refusal,
       remedy: expect.stringMatching(remedy) as unknown,
@@ -254,8 +259,8 @@ describe('a connection by the real ssh client', () => {
     const server = await serve();
     const lines = 'WARNING: Your password has expired.\nPassword change required but no TTY available.\n';
     server.handle((_command, channel) => answer(channel, 1, '', lines));
-    const { link } = bench(server.configFile);
-    expect(await failureOf(link)).toMatchObject({
+    const { connection } = bench(server.configFile);
+    expect(await failureOf(connection)).toMatchObject({
       kind: 'expired',
       remedy: expect.stringContaining('asks for a new password') as unknown,
     });
@@ -263,13 +268,14 @@ describe('a connection by the real ssh client', () => {
 
   it('reports an expired certificate when the node refuses it', async () => {
     const server = await serve({ wrongKey: true });
-    const [authority, key] = [join(server.directory, 'authority'), join(server.directory, 'id')];
+    const authority = join(server.directory, 'authority');
+    const key = join(server.directory, 'id');
     const keygen = (...argv: readonly string[]) => execFileSync('ssh-keygen', ['-q', ...argv]);
     keygen('-t', 'ed25519', '-N', '', '-f', authority);
     writeFileSync(`${key}.pub`, keygen('-y', '-f', key));
     keygen('-s', authority, '-I', 'ops of today', '-n', 'ops', '-V', '20200101:20200102', `${key}.pub`);
-    const { link } = bench(server.configFile);
-    expect(await failureOf(link)).toMatchObject({
+    const { connection } = bench(server.configFile);
+    expect(await failureOf(connection)).toMatchObject({
       kind: 'auth',
       detail:
         'ops@127.0.0.1: Permission denied (publickey); your ssh certificate "ops of today" expired on 2020-01-02 00:00:00',
@@ -277,26 +283,26 @@ describe('a connection by the real ssh client', () => {
     const endpoint = { ...settings(server.configFile), target: 'node01', controlPath: '/nowhere' };
     expect((await testLogin(endpoint, systemClock)).failure?.detail).toContain('expired on');
     keygen('-s', authority, '-I', 'ops', '-n', 'ops', `${key}.pub`);
-    expect((await failureOf(bench(server.configFile).link)).detail).not.toContain('expired on');
+    expect((await failureOf(bench(server.configFile).connection)).detail).not.toContain('expired on');
   });
 
   it('fails at a port that refuses it', async () => {
     const server = await startSshServer();
-    const { link } = bench(server.configFile, { options: ['Port=1'] });
+    const { connection } = bench(server.configFile, { options: ['Port=1'] });
     cleanups.push(() => server.close());
-    expect(await failureOf(link)).toMatchObject({ kind: 'refused' });
+    expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
   });
 
   it('fails with a name that does not resolve', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile, { options: ['HostName=nowhere.invalid'] });
-    expect(await failureOf(link, 15_000)).toMatchObject({ kind: 'dns' });
+    const { connection } = bench(server.configFile, { options: ['HostName=nowhere.invalid'] });
+    expect(await failureOf(connection, 15_000)).toMatchObject({ kind: 'dns' });
   });
 
   it('fails with an option that ssh does not know', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile, { options: ['NoSuchOption=1'] });
-    expect(await failureOf(link)).toMatchObject({ kind: 'config' });
+    const { connection } = bench(server.configFile, { options: ['NoSuchOption=1'] });
+    expect(await failureOf(connection)).toMatchObject({ kind: 'config' });
   });
 
   it('fails if the server accepts it and stays silent', async () => {
@@ -310,17 +316,17 @@ describe('a connection by the real ssh client', () => {
     });
     const address = silent.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
-    const { link } = bench(server.configFile, { options: [`Port=${port}`], connectTimeoutMs: 1000 });
-    expect(await failureOf(link)).toMatchObject({ kind: 'timeout' });
+    const { connection } = bench(server.configFile, { options: [`Port=${port}`], connectTimeoutMs: 1000 });
+    expect(await failureOf(connection)).toMatchObject({ kind: 'timeout' });
     expect(held.size).toBe(1);
   });
 
   it('is reported as busy if the server refuses more sessions', async () => {
     const server = await serve();
-    const { link } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const { connection } = bench(server.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     server.refuseSessions(true);
-    expect(await link.run(['true'], { timeoutMs: 1000 })).toMatchObject({
+    expect(await connection.run(['true'], { timeoutMs: 1000 })).toMatchObject({
       ok: false,
       sent: false,
       failure: { kind: 'busy' },
@@ -330,39 +336,39 @@ describe('a connection by the real ssh client', () => {
 
   it('gives up its journal, then its signals, for commands where sshd allows two sessions', async () => {
     const server = await serve({ maxSessions: 2 });
-    const { link } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const { connection } = bench(server.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const feeds = await Promise.all([
-      link.open(['sleep', '61'], 'bus'),
-      link.open(['sleep', '62'], 'journal'),
+      connection.open(['sleep', '61'], 'bus'),
+      connection.open(['sleep', '62'], 'journal'),
     ]);
     const [bus, journal] = feeds.map((opened) => {
       if (!opened.ok) throw new Error(opened.failure.detail);
       return opened.command;
     });
     await waitFor(() => expect(server.commands()).toEqual(expect.arrayContaining(['sleep 61', 'sleep 62'])));
-    expect(link.spareChannels()).toBeGreaterThan(1);
+    expect(connection.spareChannels()).toBeGreaterThan(1);
     // A snapshot while an action is running: both need a session.
-    const action = link.run(['sh', '-c', 'read -r _ </dev/null; sleep 2'], { timeoutMs: 20_000 });
+    const action = connection.run(['sh', '-c', 'read -r _ </dev/null; sleep 2'], { timeoutMs: 20_000 });
     const few = {
       kind: 'failed',
       failure: { kind: 'busy', detail: expect.stringContaining('few sessions') },
     };
     expect(await journal?.ended).toMatchObject(few);
-    expect(await link.run(['echo', 'seen'], { timeoutMs: 8000 })).toMatchObject({ stdout: 'seen\n' });
+    expect(await connection.run(['echo', 'seen'], { timeoutMs: 8000 })).toMatchObject({ stdout: 'seen\n' });
     expect(await bus?.ended).toMatchObject(few);
     expect(await action).toMatchObject({ ok: true, exitCode: 0 });
-    expect(await link.open(['sleep', '61'], 'bus')).toMatchObject({ ok: false, failure: few.failure });
+    expect(await connection.open(['sleep', '61'], 'bus')).toMatchObject({ ok: false, failure: few.failure });
     expect(server.connections()).toBe(1);
-    expect(link.spareChannels()).toBe(1);
+    expect(connection.spareChannels()).toBe(1);
   });
 
   it.each([1, 2])('runs commands at the same time where sshd allows %i sessions', async (maxSessions) => {
     const server = await serve({ maxSessions });
-    const { link } = bench(server.configFile);
+    const { connection } = bench(server.configFile);
     const results = await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
-        link.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
+        connection.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
       ),
     );
     expect(results.map((result) => result.ok && result.stdout)).toEqual([
@@ -379,21 +385,21 @@ describe('a connection by the real ssh client', () => {
     const server = await serve();
     vi.stubEnv('PATH', '/nowhere');
     cleanups.push(() => vi.unstubAllEnvs());
-    const { link } = bench(server.configFile);
-    expect(await failureOf(link)).toMatchObject({ kind: 'no-client' });
+    const { connection } = bench(server.configFile);
+    expect(await failureOf(connection)).toMatchObject({ kind: 'no-client' });
   });
 
   it('fails without a directory for its socket', async () => {
     const server = await serve();
-    const links = createLinks({
+    const connections = createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: settings(server.configFile),
       runtimeDir: '/nowhere',
       clock: systemClock,
       onState: () => {},
     });
-    cleanups.push(() => links.close());
-    expect(await links.link('node01')?.run(['true'], { timeoutMs: 5000 })).toMatchObject({
+    cleanups.push(() => connections.close());
+    expect(await connections.connection('node01')?.run(['true'], { timeoutMs: 5000 })).toMatchObject({
       ok: false,
       failure: { kind: 'config' },
     });
@@ -403,72 +409,72 @@ describe('a connection by the real ssh client', () => {
 describe('a connection that may be dead', () => {
   it('is opened again after the server cut it, and its command may have run', async () => {
     const server = await serve();
-    const { link, states } = bench(server.configFile);
+    const { connection, states } = bench(server.configFile);
     server.handle((command, channel) => {
       if (command === 'true') answer(channel, 0);
       else server.drop();
     });
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    expect(await link.run(['cut'], { timeoutMs: 8000 })).toMatchObject({
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await connection.run(['cut'], { timeoutMs: 8000 })).toMatchObject({
       ok: false,
       sent: true,
       failure: { kind: 'closed' },
     });
-    await waitFor(() => expect(link.state().state).toBe('up'));
+    await waitFor(() => expect(connection.state().state).toBe('up'));
     expect(states.map((state) => state.state)).toEqual(['connecting', 'up', 'failed', 'connecting', 'up']);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     expect(server.connections()).toBe(2);
   });
 
   it('is retried at once when its node answers in another way, unless the login was refused', async () => {
     const server = await serve();
-    const { links, link } = bench(server.configFile, { options: ['Port=1'] });
-    expect(await failureOf(link)).toMatchObject({ kind: 'refused' });
-    await waitFor(() => expect(link.state().state).toBe('failed'));
-    links.noteResponse('node01');
-    expect(link.state().state).toBe('connecting');
+    const { connections, connection } = bench(server.configFile, { options: ['Port=1'] });
+    expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
+    await waitFor(() => expect(connection.state().state).toBe('failed'));
+    connections.noteResponse('node01');
+    expect(connection.state().state).toBe('connecting');
 
     const wrong = bench((await serve({ wrongKey: true })).configFile);
-    expect(await failureOf(wrong.link)).toMatchObject({ kind: 'auth' });
-    wrong.links.noteResponse('node01');
-    expect(wrong.link.state().state).toBe('failed');
+    expect(await failureOf(wrong.connection)).toMatchObject({ kind: 'auth' });
+    wrong.connections.noteResponse('node01');
+    expect(wrong.connection.state().state).toBe('failed');
   });
 
   it('is opened again soon after its host is back', async () => {
     const before = await serve();
-    const { link, states } = bench(before.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const { connection, states } = bench(before.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     await before.pause(true);
     await waitFor(() => expect(states.at(-1)).toMatchObject({ failure: { kind: 'refused' } }));
     await before.pause(false);
-    await waitFor(() => expect(link.state().state).toBe('up'));
+    await waitFor(() => expect(connection.state().state).toBe('up'));
   });
 
   it('is opened again although the killed connection has left its socket', async () => {
     const server = await serve();
-    const { link, states, runtimeDir } = bench(server.configFile);
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const { connection, states, runtimeDir } = bench(server.configFile);
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const [master] = sshProcessesUsing(runtimeDir);
     process.kill(Number.parseInt(master ?? '', 10), 'SIGKILL');
     await waitFor(() => expect(states.map(({ state }) => state)).toContain('failed'));
-    await waitFor(() => expect(link.state().state).toBe('up'));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
+    await waitFor(() => expect(connection.state().state).toBe('up'));
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
     expect(server.connections()).toBe(2);
   });
 
   it('is given up after two commands without an answer', async () => {
     const server = await serve({ exec: () => {} });
-    const { link } = bench(server.configFile);
+    const { connection } = bench(server.configFile);
     const silence = { ok: false, sent: true, failure: { kind: 'timeout', detail: 'no answer in 1 s' } };
-    expect(await link.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
     // One late answer is no sign of a dead connection.
-    expect(link.state().state).toBe('up');
-    expect(await link.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    expect(connection.state().state).toBe('up');
+    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
     await waitFor(() =>
-      expect(link.state()).toMatchObject({ state: 'failed', failure: { kind: 'timeout' } }),
+      expect(connection.state()).toMatchObject({ state: 'failed', failure: { kind: 'timeout' } }),
     );
     server.handle((_command, channel) => answer(channel, 0));
-    await waitFor(() => expect(link.state().state).toBe('up'));
+    await waitFor(() => expect(connection.state().state).toBe('up'));
     expect(server.connections()).toBe(2);
   });
 
@@ -477,13 +483,13 @@ describe('a connection that may be dead', () => {
     server.handle((command, channel) => {
       if (command === 'true') answer(channel, 0);
     });
-    const { link } = bench(server.configFile);
-    await link.run(['true'], { timeoutMs: 8000 });
-    const slow = link.run(['hang'], { timeoutMs: 3000 });
+    const { connection } = bench(server.configFile);
+    await connection.run(['true'], { timeoutMs: 8000 });
+    const slow = connection.run(['hang'], { timeoutMs: 3000 });
     await waitFor(() => expect(server.commands()).toContain('hang'));
-    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     expect(await slow).toMatchObject({ ok: false, failure: { kind: 'timeout' } });
-    expect(link.state().state).toBe('up');
+    expect(connection.state().state).toBe('up');
     expect(server.connections()).toBe(1);
   });
 
@@ -493,10 +499,10 @@ describe('a connection that may be dead', () => {
     server.handle((command, channel) => {
       if (command === 'restart') finish = () => answer(channel, 0, 'restarted');
     });
-    const { link, states } = bench(server.configFile);
-    const restart = link.run(['restart'], { timeoutMs: 60_000 });
+    const { connection, states } = bench(server.configFile);
+    const restart = connection.run(['restart'], { timeoutMs: 60_000 });
     await waitFor(() => expect(server.commands()).toContain('restart'));
-    expect(await link.run(['look'], { timeoutMs: 500 })).toMatchObject({
+    expect(await connection.run(['look'], { timeoutMs: 500 })).toMatchObject({
       ok: false,
       failure: { kind: 'timeout' },
     });
@@ -508,20 +514,21 @@ describe('a connection that may be dead', () => {
 
   it('is kept when a command is cancelled', async () => {
     const server = await serve({ exec: () => {} });
-    const { link } = bench(server.configFile);
+    const { connection } = bench(server.configFile);
     const abort = new AbortController();
-    const running = link.run(['hang'], { timeoutMs: 20_000, signal: abort.signal });
+    const running = connection.run(['hang'], { timeoutMs: 20_000, signal: abort.signal });
     await waitFor(() => expect(server.commands()).toEqual(['hang']));
     abort.abort();
     expect(await running).toMatchObject({ ok: false, sent: true, failure: { kind: 'cancelled' } });
-    expect(link.state().state).toBe('up');
+    expect(connection.state().state).toBe('up');
   });
 });
 
 describe('preflight and close', () => {
   it('connect to all nodes, and report the state of each', async () => {
-    const [right, wrong] = [await serve(), await serve({ wrongKey: true })];
-    const links = createLinks({
+    const right = await serve();
+    const wrong = await serve({ wrongKey: true });
+    const connections = createSshPool({
       nodes: [
         { name: 'a', target: 'node01' },
         { name: 'b', target: `ssh://ops@127.0.0.1:${wrong.port}` },
@@ -533,9 +540,9 @@ describe('preflight and close', () => {
       clock: systemClock,
       onState: () => {},
     });
-    cleanups.push(() => links.close());
+    cleanups.push(() => connections.close());
     const written: string[] = [];
-    const states = await links.preflight({ interactive: false, write: (line) => written.push(line) });
+    const states = await connections.preflight({ interactive: false, write: (line) => written.push(line) });
     expect(states.get('a')).toMatchObject({ state: 'up' });
     expect(states.get('b')).toMatchObject({ state: 'failed', failure: { kind: 'auth' } });
     expect(written).toEqual([]);
@@ -543,16 +550,16 @@ describe('preflight and close', () => {
 
   it('ask about no more nodes after three refused logins', async () => {
     const server = await serve({ wrongKey: true });
-    const links = createLinks({
+    const connections = createSshPool({
       nodes: ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, target: 'node01' })),
       ssh: settings(server.configFile),
       runtimeDir: runtime(),
       clock: systemClock,
       onState: () => {},
     });
-    cleanups.push(() => links.close());
+    cleanups.push(() => connections.close());
     const written: string[] = [];
-    await links.preflight({ interactive: true, write: (line) => written.push(line) });
+    await connections.preflight({ interactive: true, write: (line) => written.push(line) });
     expect(written.filter((line) => line.includes('ssh may prompt you now')).map((line) => line[0])).toEqual([
       'a',
       'b',
@@ -564,16 +571,16 @@ describe('preflight and close', () => {
 
   it('leave no process and no socket, even if a command is running', async () => {
     const server = await serve({ exec: () => {} });
-    const { links, link, runtimeDir } = bench(server.configFile);
-    const running = link.run(['hang'], { timeoutMs: 20_000 });
+    const { connections, connection, runtimeDir } = bench(server.configFile);
+    const running = connection.run(['hang'], { timeoutMs: 20_000 });
     await waitFor(() => expect(server.commands()).toEqual(['hang']));
     expect(sshProcessesUsing(runtimeDir).length).toBe(1);
-    await links.close();
+    await connections.close();
     expect(await running).toMatchObject({ ok: false, failure: { kind: 'cancelled' } });
     expect(sshProcessesUsing(runtimeDir)).toEqual([]);
     expect(readdirSync(runtimeDir)).toEqual([]);
     await waitFor(() => expect(server.open()).toBe(0));
-    expect(await link.run(['true'], { timeoutMs: 100 })).toMatchObject({
+    expect(await connection.run(['true'], { timeoutMs: 100 })).toMatchObject({
       ok: false,
       failure: { kind: 'cancelled' },
     });
@@ -581,34 +588,42 @@ describe('preflight and close', () => {
 
   it('end a connection that is still being opened', async () => {
     const server = await serve();
-    const { links, link, runtimeDir } = bench(server.configFile, { options: ['ProxyCommand=sleep 60'] });
-    const running = link.run(['true'], { timeoutMs: 20_000 });
+    const { connections, connection, runtimeDir } = bench(server.configFile, {
+      options: ['ProxyCommand=sleep 60'],
+    });
+    const running = connection.run(['true'], { timeoutMs: 20_000 });
     await waitFor(() => expect(sshProcessesUsing(runtimeDir).length).toBeGreaterThan(0));
-    await links.close();
+    await connections.close();
     expect(await running).toMatchObject({ ok: false, failure: { kind: 'cancelled' } });
     await waitFor(() => expect(sshProcessesUsing(runtimeDir)).toEqual([]));
   });
 });
 
 describe('the logins to a large cluster', () => {
-  const linksTo = async (options?: SshServerOptions): Promise<Links> => {
+  const linksTo = async (options?: SshServerOptions): Promise<SshPool> => {
     const nodes = Array.from({ length: 12 }, (_, at) => ({ name: `n${at}`, target: 'node01' }));
     const ssh = settings((await serve(options)).configFile);
-    const links = createLinks({ nodes, ssh, runtimeDir: runtime(), clock: systemClock, onState: () => {} });
-    cleanups.push(() => links.close());
-    return links;
+    const connections = createSshPool({
+      nodes,
+      ssh,
+      runtimeDir: runtime(),
+      clock: systemClock,
+      onState: () => {},
+    });
+    cleanups.push(() => connections.close());
+    return connections;
   };
-  const countIn = (links: Links, wanted: LinkState['state']): number =>
-    [...links.states().values()].filter(({ state }) => state === wanted).length;
+  const countIn = (connections: SshPool, wanted: SshState['state']): number =>
+    [...connections.states().values()].filter(({ state }) => state === wanted).length;
   const { signal } = new AbortController();
 
   it('begin with three nodes, and continue in the background', async () => {
-    const links = await linksTo();
-    expect(await links.needsPrompt(60_000, signal)).toBe(false);
-    expect(countIn(links, 'none')).toBe(9);
-    links.connectAll(10);
-    expect(countIn(links, 'none')).toBe(0);
-    await waitFor(() => expect(countIn(links, 'up')).toBe(12));
+    const connections = await linksTo();
+    expect(await connections.needsPrompt(60_000, signal)).toBe(false);
+    expect(countIn(connections, 'none')).toBe(9);
+    connections.connectAll(10);
+    expect(countIn(connections, 'none')).toBe(0);
+    await waitFor(() => expect(countIn(connections, 'up')).toBe(12));
   });
 
   it('need a prompt if those three are refused', async () => {

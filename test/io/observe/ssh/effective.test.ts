@@ -3,7 +3,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { effectiveArgv, effectiveSsh, parseEffective } from '../../../../src/observe/ssh/effective.ts';
+import { effectiveArgv, effectiveSsh, parseEffective } from '../../../../src/observe/ssh/effective-config.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'plasmatop-effective-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

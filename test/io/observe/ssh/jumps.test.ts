@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import type { Links } from '../../../../src/observe/ssh/control.ts';
-import { createJumps } from '../../../../src/observe/ssh/jumps.ts';
+import { createJumps } from '../../../../src/observe/ssh/jump-hosts.ts';
 import { createLogin } from '../../../../src/observe/ssh/login.ts';
+import type { SshPool } from '../../../../src/observe/ssh/pool.ts';
 import { behindJump } from '../../../helpers/jump-host.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -16,8 +16,8 @@ import { toolOrSkip } from '../../../helpers/tool.ts';
 
 const NODES = ['a', 'b', 'c'];
 
-const connectAll = async (links: Links) => [
-  ...(await links.preflight({ interactive: false, write: () => {}, timeoutMs: 30_000 })).values(),
+const connectAll = async (connections: SshPool) => [
+  ...(await connections.preflight({ interactive: false, write: () => {}, timeoutMs: 30_000 })).values(),
 ];
 const all = (state: object): readonly object[] => NODES.map(() => state);
 
@@ -26,13 +26,13 @@ describe('a jump host that asks for a code', () => {
     'is tried once for all nodes, and gets no answer: %s',
     async (way) => {
       const { configFile, jump } = await behindJump({ code: '123456' }, way);
-      const { links } = linksTo(configFile, NODES);
+      const { connections } = linksTo(configFile, NODES);
       const failed = { failure: { kind: 'asks', atJump: true } };
-      expect(await connectAll(links)).toMatchObject(all(failed));
+      expect(await connectAll(connections)).toMatchObject(all(failed));
       // Nor do a second preflight, a sign of life or the doctor try again.
-      links.noteResponse('a');
-      await connectAll(links);
-      expect(await links.testLogin('a', new AbortController().signal)).toMatchObject(failed);
+      connections.noteResponse('a');
+      await connectAll(connections);
+      expect(await connections.testLogin('a', new AbortController().signal)).toMatchObject(failed);
       expect([jump.answers(), jump.connections()]).toEqual([[], 1]);
     },
   );
@@ -41,7 +41,9 @@ describe('a jump host that asks for a code', () => {
     'gets no answer from a ProxyCommand that cannot be shared: %s',
     async (way) => {
       const { configFile, jump } = await behindJump({ code: '123456' }, way);
-      expect(await connectAll(linksTo(configFile).links)).toMatchObject([{ failure: { kind: 'asks' } }]);
+      expect(await connectAll(linksTo(configFile).connections)).toMatchObject([
+        { failure: { kind: 'asks' } },
+      ]);
       expect(jump.answers()).toEqual([]);
     },
   );
@@ -70,9 +72,9 @@ it('a ProxyCommand is not started if the script that stands in for a person cann
 describe('a jump host', () => {
   it('carries all nodes over one connection, and again after it was gone', async () => {
     const { configFile, jump } = await behindJump({});
-    const { links } = linksTo(configFile, NODES);
-    const states = () => [...links.states().values()];
-    expect(await connectAll(links)).toMatchObject(all({ state: 'up' }));
+    const { connections } = linksTo(configFile, NODES);
+    const states = () => [...connections.states().values()];
+    expect(await connectAll(connections)).toMatchObject(all({ state: 'up' }));
     expect(jump.connections()).toBe(1);
     await jump.pause(true);
     await expect.poll(states).toMatchObject(all({ failure: { kind: 'refused', atJump: true } }));
@@ -92,14 +94,16 @@ describe('a jump host', () => {
       await ended;
     });
     await expect.poll(() => existsSync(socket)).toBe(true);
-    expect(await connectAll(linksTo(configFile, NODES).links)).toMatchObject(all({ state: 'up' }));
+    expect(await connectAll(linksTo(configFile, NODES).connections)).toMatchObject(all({ state: 'up' }));
     expect(jump.connections()).toBe(1);
   });
 
   it('that leads to itself is a fault of ssh_config', async () => {
     const { configFile } = await behindJump({});
     appendFileSync(configFile, 'Host jump\n  ProxyJump far\nHost far\n  ProxyJump jump\n');
-    expect(await connectAll(linksTo(configFile).links)).toMatchObject([{ failure: { kind: 'config' } }]);
+    expect(await connectAll(linksTo(configFile).connections)).toMatchObject([
+      { failure: { kind: 'config' } },
+    ]);
   });
 
   it.skipIf(toolOrSkip('sshd') !== undefined)(
@@ -112,7 +116,7 @@ describe('a jump host', () => {
         configFile,
         `Host node01\n  Port 1\n  ProxyJump jump\n${readFileSync(configFile, 'utf8')}`,
       );
-      const [state] = await connectAll(linksTo(configFile).links);
+      const [state] = await connectAll(linksTo(configFile).connections);
       expect(state).toMatchObject({ failure: { kind: 'refused' } });
       expect(state).not.toHaveProperty('failure.atJump');
     },

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createLocalLink } from '../../../../src/observe/ssh/local.ts';
+import { createLocalConnection } from '../../../../src/observe/ssh/local-connection.ts';
 
 const open = () => {
-  const link = createLocalLink('here', 4, systemClock);
-  onTestFinished(link.close);
-  return link;
+  const connection = createLocalConnection('here', 4, systemClock);
+  onTestFinished(connection.close);
+  return connection;
 };
 const timeoutMs = 20_000;
 /** Ends only when nobody reads it, also after its shell has ended. */
@@ -20,12 +20,14 @@ it('passes words and input unchanged', async () => {
 });
 
 it('gives up on a command whose child keeps the pipes open', async () => {
-  const link = open();
-  expect(await link.runLine(ENDLESS, { timeoutMs: 200 })).toMatchObject({ failure: { kind: 'timeout' } });
-  const opened = await link.open(['sh', '-c', ENDLESS]);
+  const connection = open();
+  expect(await connection.runLine(ENDLESS, { timeoutMs: 200 })).toMatchObject({
+    failure: { kind: 'timeout' },
+  });
+  const opened = await connection.open(['sh', '-c', ENDLESS]);
   if (!opened.ok) throw new Error(opened.failure.detail);
   await once(opened.command.stdout, 'data');
-  await link.close();
+  await connection.close();
   expect(await opened.command.ended).toMatchObject({ failure: { kind: 'cancelled' } });
 });
 

@@ -14,13 +14,13 @@ const canRun = ['sshd', 'fish'].every((name) => toolOrSkip(name) === undefined);
 it.runIf(canRun)('words and input arrive unchanged', async () => {
   const sshd = await startSshd('ForceCommand SHELL=/usr/bin/fish exec fish -N -c "$SSH_ORIGINAL_COMMAND"');
   onTestFinished(sshd.close);
-  const { link } = linksTo(sshd.configFile);
+  const { connection } = linksTo(sshd.configFile);
   const command = ['sh', '-c', 'printf %s "$0"; cat; exit 3', WORD];
-  expect(await link.run(command, { ...ANSWER, input: ' input' })).toMatchObject({
+  expect(await connection.run(command, { ...ANSWER, input: ' input' })).toMatchObject({
     stdout: `${WORD} input`,
     exitCode: 3,
   });
-  const opened = await link.open(command);
+  const opened = await connection.open(command);
   if (!opened.ok) throw new Error(opened.failure.detail);
   opened.command.stdin.end(' stream');
   expect(await text(opened.command.stdout)).toBe(`${WORD} stream`);

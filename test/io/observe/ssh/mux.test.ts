@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
 import { createMux } from '../../../../src/observe/ssh/mux.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
@@ -28,16 +28,16 @@ const connect = async (settings: readonly string[] = [], options: readonly strin
   const sshd = await startSshd(...settings);
   onTestFinished(sshd.close);
   const runtimeDir = folder();
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: { configFile: sshd.configFile, options, connectTimeoutMs: 5000 },
     ...{ runtimeDir, clock: systemClock, onState: () => {} },
   });
-  onTestFinished(links.close);
-  await links.preflight({ interactive: false, write: () => {} });
-  const link = links.link('node01')!;
+  onTestFinished(connections.close);
+  await connections.preflight({ interactive: false, write: () => {} });
+  const connection = connections.connection('node01')!;
   const open = async (...command: readonly string[]) => {
-    const opened = await link.open(command);
+    const opened = await connection.open(command);
     if (!opened.ok) throw new Error(opened.failure.detail);
     return opened.command;
   };
@@ -47,7 +47,7 @@ const connect = async (settings: readonly string[] = [], options: readonly strin
       .split('\n')
       .filter((line) => line.includes(`-S ${runtimeDir}`))
       .map((line) => Number.parseInt(line, 10));
-  return { link, open, processes };
+  return { connection, open, processes };
 };
 
 const listen = async (port: number) => {
@@ -61,38 +61,40 @@ const listen = async (port: number) => {
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a real master', () => {
   it('is the only process for commands, feeds and connections', async () => {
-    const { link, open, processes } = await connect();
+    const { connection, open, processes } = await connect();
     const port = await freePort();
     await listen(port);
     const feed = await open('cat');
     feed.stdin.write('fed');
     expect(String(await once(feed.stdout, 'data'))).toBe('fed');
-    expect(await link.runLine('echo shared', { ...LIMIT, isShared: true })).toMatchObject({ exitCode: 0 });
-    const forwarded = await link.forward({ host: '127.0.0.1', port }, NEVER);
+    expect(await connection.runLine('echo shared', { ...LIMIT, isShared: true })).toMatchObject({
+      exitCode: 0,
+    });
+    const forwarded = await connection.forward({ host: '127.0.0.1', port }, NEVER);
     expect(processes()).toHaveLength(1);
     expect(forwarded.ok && (await text(forwarded.socket.end('there and back')))).toBe('there and back');
   });
 
   it('carries more than a window in both directions', async () => {
-    const { link } = await connect();
+    const { connection } = await connect();
     const input = randomBytes(4 * MIB).toString('base64');
-    const ran = await link.runLine('cat', { ...LIMIT, input, maxBytes: 8 * MIB });
+    const ran = await connection.runLine('cat', { ...LIMIT, input, maxBytes: 8 * MIB });
     const hash = (of: string) => createHash('sha256').update(of).digest('hex');
     expect(ran.ok && hash(ran.stdout)).toBe(hash(input));
   });
 
   it('holds back a command that is not read, and no other', async () => {
-    const { link, open } = await connect();
+    const { connection, open } = await connect();
     const { stdout, ended } = await open('head', '-c', String(20 * MIB), '/dev/zero');
     await expect.poll(() => stdout.readableLength).toBe(MIB);
-    expect(await link.run(['echo', 'beside'], LIMIT)).toMatchObject({ stdout: 'beside\n' });
+    expect(await connection.run(['echo', 'beside'], LIMIT)).toMatchObject({ stdout: 'beside\n' });
     expect(stdout.readableLength).toBe(MIB);
     expect(await text(stdout)).toHaveLength(20 * MIB);
     expect(await ended).toMatchObject({ kind: 'exited', exitCode: 0 });
   });
 
   it('tells a refused session from a command that ends with 255 and uses the words of ssh', async () => {
-    const { link, open } = await connect(['MaxSessions 2']);
+    const { connection, open } = await connect(['MaxSessions 2']);
     for (const _ of ['one session', 'the other']) {
       const feed = await open('cat');
       feed.stdin.write('up');
@@ -100,74 +102,74 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a real master', () => {
     }
     expect(await (await open('true')).ended).toMatchObject({ kind: 'failed', failure: { kind: 'busy' } });
     const words = 'echo Session open refused by peer >&2; exit 255';
-    expect(await link.runLine(words, LIMIT)).toMatchObject({ ok: true, exitCode: 255 });
+    expect(await connection.runLine(words, LIMIT)).toMatchObject({ ok: true, exitCode: 255 });
   });
 
   it('runs one command after the other where sshd allows a single session', async () => {
-    const { link } = await connect(['MaxSessions 1']);
+    const { connection } = await connect(['MaxSessions 1']);
     for (let code = 0; code < 20; code += 1)
-      expect(await link.runLine(`exit ${code}`, LIMIT)).toMatchObject({ exitCode: code });
+      expect(await connection.runLine(`exit ${code}`, LIMIT)).toMatchObject({ exitCode: code });
   });
 
   it('is replaced before it is full of refused channels', async () => {
-    const { link, processes } = await connect(['AllowTcpForwarding no']);
+    const { connection, processes } = await connect(['AllowTcpForwarding no']);
     const before = processes();
     await Promise.all(
       [0, 1, 2].map(async (part) => {
         for (let port = 1; port <= 700; port += 1)
-          await link.forward({ host: `127.0.0.${part + 1}`, port }, NEVER);
+          await connection.forward({ host: `127.0.0.${part + 1}`, port }, NEVER);
       }),
     );
-    expect(await link.run(['true'], LIMIT)).toMatchObject({ exitCode: 0 });
+    expect(await connection.run(['true'], LIMIT)).toMatchObject({ exitCode: 0 });
     await expect.poll(() => processes().filter((pid) => !before.includes(pid))).toHaveLength(1);
   });
 
   it('gives a forced command the line, and the variables of ssh_config', async () => {
     const forced = 'ForceCommand echo "$SSH_ORIGINAL_COMMAND|$SITE|$LC_ALL"; exit 126';
-    const { link } = await connect([forced, 'AcceptEnv SITE LC_*'], ['SetEnv=SITE=tokyo']);
-    expect(await link.runLine('uname -r', { ...LIMIT, isShared: true })).toMatchObject({
+    const { connection } = await connect([forced, 'AcceptEnv SITE LC_*'], ['SetEnv=SITE=tokyo']);
+    expect(await connection.runLine('uname -r', { ...LIMIT, isShared: true })).toMatchObject({
       exitCode: 126,
       stdout: 'uname -r|tokyo|C\n',
     });
   });
 
   it('never runs a command that was given up before the node had a session for it', async () => {
-    const { link, open } = await connect();
+    const { connection, open } = await connect();
     const file = join(folder(), 'ran');
     (await open('touch', file)).close();
-    expect(await link.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 1 });
-    expect(await link.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 1 });
+    expect(await connection.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 1 });
+    expect(await connection.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 1 });
   });
 
   it('answers an sshd that asks whether its client is alive', async () => {
-    const { link } = await connect(['ClientAliveInterval 1', 'ClientAliveCountMax 1']);
+    const { connection } = await connect(['ClientAliveInterval 1', 'ClientAliveCountMax 1']);
     // sshd would end the connection after two of its seconds.
-    expect(await link.run(['sleep', '4'], LIMIT)).toMatchObject({ ok: true, exitCode: 0 });
+    expect(await connection.run(['sleep', '4'], LIMIT)).toMatchObject({ ok: true, exitCode: 0 });
   });
 
   it('ends all its channels when it dies, and is replaced', async () => {
-    const { link, open, processes } = await connect();
+    const { connection, open, processes } = await connect();
     const { ended, stdout } = await open('sh', '-c', 'echo up; exec cat');
     await once(stdout, 'data');
     const file = join(folder(), 'begun');
-    const running = link.runLine(`touch ${file}; while echo; do sleep 1; done`, LIMIT);
-    await expect.poll(() => link.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 0 });
+    const running = connection.runLine(`touch ${file}; while echo; do sleep 1; done`, LIMIT);
+    await expect.poll(() => connection.run(['test', '-e', file], LIMIT)).toMatchObject({ exitCode: 0 });
     for (const pid of processes()) process.kill(pid, 'SIGKILL');
     expect(await running).toMatchObject({ ok: false, sent: true, failure: { kind: 'closed' } });
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'closed' } });
-    await expect.poll(() => link.run(['true'], LIMIT)).toMatchObject({ ok: true });
+    await expect.poll(() => connection.run(['true'], LIMIT)).toMatchObject({ ok: true });
   });
 
   it('asks a port that has refused by a client, until it accepts again', async () => {
-    const { link, processes } = await connect();
+    const { connection, processes } = await connect();
     const to = { host: '127.0.0.1', port: await freePort() };
     for (const _ of ['by a channel', 'by a client'])
-      expect(await link.forward(to, NEVER)).toMatchObject({ failure: { kind: 'refused' } });
+      expect(await connection.forward(to, NEVER)).toMatchObject({ failure: { kind: 'refused' } });
     await listen(to.port);
-    const first = await link.forward(to, NEVER);
+    const first = await connection.forward(to, NEVER);
     expect(processes()).toHaveLength(2);
     if (first.ok) first.socket.destroy();
-    expect(await link.forward(to, NEVER)).toMatchObject({ ok: true });
+    expect(await connection.forward(to, NEVER)).toMatchObject({ ok: true });
     await expect.poll(processes).toHaveLength(1);
   });
 });

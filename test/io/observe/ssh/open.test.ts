@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { Link, OpenCommand } from '../../../../src/observe/ssh/types.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
+import type { OpenCommand, SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { answer, type Exec, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
@@ -20,27 +20,29 @@ const echo: Exec = (_command, channel) => {
   channel.pipe(channel);
 };
 
-const connect = async (exec: Exec): Promise<{ readonly server: SshServer; readonly link: Link }> => {
+const connect = async (
+  exec: Exec,
+): Promise<{ readonly server: SshServer; readonly connection: SshConnection }> => {
   const server = await startSshServer({ exec });
   cleanups.push(() => server.close());
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   cleanups.push(() => rmSync(runtimeDir, { recursive: true, force: true }));
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 3000, maxChannels: 1 },
     runtimeDir,
     clock: systemClock,
     onState: () => {},
   });
-  cleanups.push(() => links.close());
-  await links.preflight({ interactive: false, write: () => {} });
-  const link = links.link('node01');
-  if (link === undefined) throw new Error('no link');
-  return { server, link };
+  cleanups.push(() => connections.close());
+  await connections.preflight({ interactive: false, write: () => {} });
+  const connection = connections.connection('node01');
+  if (connection === undefined) throw new Error('no link');
+  return { server, connection };
 };
 
-const opened = async (link: Link): Promise<OpenCommand> => {
-  const result = await link.open(['cat', "it's"]);
+const opened = async (connection: SshConnection): Promise<OpenCommand> => {
+  const result = await connection.open(['cat', "it's"]);
   if (!result.ok) throw new Error(result.failure.detail);
   return result.command;
 };
@@ -55,15 +57,15 @@ const heard = (stdout: Readable): (() => string) => {
 
 describe('a command that is left open', () => {
   it('is quoted, and exchanges data while other commands run', async () => {
-    const { server, link } = await connect((command, channel) =>
+    const { server, connection } = await connect((command, channel) =>
       command === 'true' ? answer(channel, 0) : echo(command, channel),
     );
-    const command = await opened(link);
+    const command = await opened(connection);
     const said = heard(command.stdout);
     command.stdin.write('one');
     await waitFor(() => expect(said()).toBe('one'));
     // maxChannels is 1, but a command that is left open does not count.
-    expect(await link.run(['true'], { timeoutMs: 5000 })).toMatchObject({ ok: true, exitCode: 0 });
+    expect(await connection.run(['true'], { timeoutMs: 5000 })).toMatchObject({ ok: true, exitCode: 0 });
     command.stdin.write('two');
     await waitFor(() => expect(said()).toBe('onetwo'));
     expect(server.commands()[0]).toBe(String.raw`cat 'it'\''s'`);
@@ -71,23 +73,25 @@ describe('a command that is left open', () => {
 
   it('ends when it is closed, and its connection stays', async () => {
     let isClosedThere = false;
-    const { link } = await connect((_command, channel) => {
+    const { connection } = await connect((_command, channel) => {
       channel.resume().write('up');
       channel.on('close', () => {
         isClosedThere = true;
       });
     });
-    const command = await opened(link);
+    const command = await opened(connection);
     await once(command.stdout, 'data');
     command.close();
     await waitFor(() => expect(isClosedThere).toBe(true));
     expect(await command.ended).toMatchObject({ kind: 'failed', failure: { kind: 'cancelled' } });
-    expect(link.state()).toMatchObject({ state: 'up' });
+    expect(connection.state()).toMatchObject({ state: 'up' });
   });
 
   it('returns its exit code and its stderr without escape codes', async () => {
-    const { link } = await connect((_command, channel) => answer(channel, 127, '', 'not\u001b[31m found'));
-    const { ended } = await opened(link);
+    const { connection } = await connect((_command, channel) =>
+      answer(channel, 127, '', 'not\u001b[31m found'),
+    );
+    const { ended } = await opened(connection);
     const end = await ended;
     expect(end).toMatchObject({ kind: 'exited', exitCode: 127 });
     expect(JSON.stringify(end)).toContain('not');
@@ -95,23 +99,23 @@ describe('a command that is left open', () => {
   });
 
   it('ends with its connection', async () => {
-    const { server, link } = await connect(echo);
-    const { ended } = await opened(link);
+    const { server, connection } = await connect(echo);
+    const { ended } = await opened(connection);
     server.drop();
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'closed' } });
   });
 
   it('is reported as busy if sshd allows no further session', async () => {
-    const { server, link } = await connect(echo);
+    const { server, connection } = await connect(echo);
     server.refuseSessions(true);
-    const { ended } = await opened(link);
+    const { ended } = await opened(connection);
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'busy' } });
   });
 
   it('does not start without a connection', async () => {
-    const { server, link } = await connect(echo);
+    const { server, connection } = await connect(echo);
     server.drop();
-    await waitFor(() => expect(link.state().state).not.toBe('up'));
-    expect(await link.open(['cat'])).toMatchObject({ ok: false, failure: { kind: 'closed' } });
+    await waitFor(() => expect(connection.state().state).not.toBe('up'));
+    expect(await connection.open(['cat'])).toMatchObject({ ok: false, failure: { kind: 'closed' } });
   });
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { answer, type Exec, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -17,19 +17,19 @@ const connect = async (exec: Exec = realShell, maxSessions?: number) => {
   cleanups.push(() => server.close());
   const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
   cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 3000, maxChannels: 2 },
     runtimeDir: directory,
     clock: systemClock,
     onState: () => {},
   });
-  cleanups.push(() => links.close());
-  const link = links.link('node01');
-  if (link === undefined) throw new Error('no link');
+  cleanups.push(() => connections.close());
+  const connection = connections.connection('node01');
+  if (connection === undefined) throw new Error('no link');
   const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
-    link.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
-  return { server, links, link, directory, run };
+    connection.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
+  return { server, connections, connection, directory, run };
 };
 
 it('a shared line has one session for all of its runs, and a separate answer for each', async () => {
@@ -107,8 +107,8 @@ it('a word with a line feed stays one word', async () => {
 });
 
 it('the shell ends with the connection', async () => {
-  const { links, run } = await connect();
+  const { connections, run } = await connect();
   const { stdout: pid } = (await run('echo $$')) as { readonly stdout: string };
-  await links.close();
+  await connections.close();
   await expect.poll(() => existsSync(`/proc/${pid.trim()}`)).toBe(false);
 });

@@ -6,7 +6,7 @@ import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { effectiveSsh } from '../../../../src/observe/ssh/effective.ts';
+import { effectiveSsh } from '../../../../src/observe/ssh/effective-config.ts';
 import { behindJump } from '../../../helpers/jump-host.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { createServers } from '../../../helpers/servers.ts';
@@ -64,8 +64,8 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('ConnectTimeout', () => {
       onTestFinished(() => clearTimeout(timer));
     });
     writeFileSync(configFile, `Port ${port}\n${line}\n${config}`);
-    const { link } = linksTo(configFile, ['node01'], SHORT_MS);
-    expect(await link.run(['true'], { timeoutMs: 1.5 * SHORT_MS })).toMatchObject(result);
+    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    expect(await connection.run(['true'], { timeoutMs: 1.5 * SHORT_MS })).toMatchObject(result);
   });
 });
 
@@ -73,23 +73,23 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
   it('gets more time than a plain connection, and the first command waits for it', async () => {
     const { configFile, configure, path } = await serve();
     configure(tunnel(path('tunnel'), 'sleep 4'));
-    const { link } = linksTo(configFile, ['node01'], SHORT_MS);
-    expect(await link.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
+    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    expect(await connection.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
     expect(readFileSync(path('starts'), 'utf8')).toBe('\n');
   });
 
   it('gets that time on the way to a jump host, too', async () => {
     const { configFile, jump } = await behindJump({});
     appendFileSync(configFile, `  ${tunnel(join(jump.directory, 'tunnel'), 'sleep 4')}\n`);
-    const { link } = linksTo(configFile, ['node01'], SHORT_MS);
-    expect(await link.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
+    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    expect(await connection.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
   });
 
   it('does not hold up the test of a login with a child that outlives ssh', async () => {
     const { configFile, configure, path } = await serve();
     // The child keeps the stderr of ssh open until the test's directory is removed.
     configure(tunnel(path('tunnel'), 'while [ -e starts ]; do sleep 0.2; done >/dev/null &'));
-    const login = await linksTo(configFile).links.testLogin('node01', NEVER);
+    const login = await linksTo(configFile).connections.testLogin('node01', NEVER);
     expect([login.isAuthenticated, login.failure]).toEqual([true, undefined]);
   });
 
@@ -101,9 +101,9 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     configure(
       tunnel(path('tunnel'), `${SIGN_ON}; until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done`),
     );
-    const { link } = linksTo(configFile, ['node01'], 1000);
-    const first = link.run(['true'], LIMIT);
-    await expect.poll(link.state).toMatchObject({ failure: { kind: 'approval' } });
+    const { connection } = linksTo(configFile, ['node01'], 1000);
+    const first = connection.run(['true'], LIMIT);
+    await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval' } });
     writeFileSync(path('token'), '');
     expect(await first).toMatchObject({ ok: true });
     expect(readFileSync(path('starts'), 'utf8')).toBe('\n');
@@ -113,38 +113,38 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     const { configFile, configure, path } = await serve();
     const waits = 'until [ -e late ]; do sleep 0.1; kill -0 $PPID || exit; done';
     configure(tunnel(path('tunnel'), `[ -e token ] || { ${said}; ${waits}; exit 1; }`));
-    const { link, links } = linksTo(configFile);
-    void link.run(['true'], LIMIT);
-    await expect.poll(link.state).toMatchObject({ failure: { kind: 'approval' } });
+    const { connection, connections } = linksTo(configFile);
+    void connection.run(['true'], LIMIT);
+    await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval' } });
     writeFileSync(path('late'), '');
-    return { link, links, path };
+    return { connection, connections, path };
   };
 
   it('is not started again without a person after a sign-on that nobody made', async () => {
-    const { link, links, path } = await giveUpAfter(SIGN_ON);
-    await expect.poll(links.hasGivenUp).toBe(true);
-    links.noteResponse('node01');
-    expect(link.state()).toMatchObject({ failure: { kind: 'asks' } });
+    const { connection, connections, path } = await giveUpAfter(SIGN_ON);
+    await expect.poll(connections.hasGivenUp).toBe(true);
+    connections.noteResponse('node01');
+    expect(connection.state()).toMatchObject({ failure: { kind: 'asks' } });
     expect(readFileSync(path('starts'), 'utf8')).toBe('\n');
     writeFileSync(path('token'), '');
-    await links.logIn({ onLine: () => {} });
-    expect(link.state().state).toBe('up');
+    await connections.logIn({ onLine: () => {} });
+    expect(connection.state().state).toBe('up');
   });
 
   it('says how to retry after it has waited in silence, and is started by :log in but not by the prompts at startup', async () => {
     const { configFile, configure, path } = await serve();
     configure('ConnectTimeout 1');
     configure(tunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));
-    const { link, links } = linksTo(configFile, ['node01'], 1000);
-    await link.run(['true'], LIMIT);
-    expect(link.state()).toMatchObject({
+    const { connection, connections } = linksTo(configFile, ['node01'], 1000);
+    await connection.run(['true'], LIMIT);
+    expect(connection.state()).toMatchObject({
       failure: { kind: 'timeout', mayAwaitSignOn: true, remedy: expect.stringContaining(':log in') },
     });
     writeFileSync(path('token'), '');
-    await links.preflight({ interactive: true, write: () => {} });
-    expect([link.state().state, links.hasGivenUp()]).toEqual(['failed', false]);
-    await links.logIn({ onLine: () => {} });
-    expect([link.state().state, readFileSync(path('starts'), 'utf8')]).toEqual(['up', '\n\n']);
+    await connections.preflight({ interactive: true, write: () => {} });
+    expect([connection.state().state, connections.hasGivenUp()]).toEqual(['failed', false]);
+    await connections.logIn({ onLine: () => {} });
+    expect([connection.state().state, readFileSync(path('starts'), 'utf8')]).toEqual(['up', '\n\n']);
   });
 
   it('is started again at once if it is a plain relay to a host that does not answer', async () => {
@@ -154,16 +154,18 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     writeFileSync(path('nc'), `#!/usr/bin/env bash\n${readFileSync(path('nc'), 'utf8')}`);
     chmodSync(path('nc'), 0o700);
     configure(`ProxyCommand ${path('nc')} %h %p`);
-    const { link } = linksTo(configFile, ['node01'], 1000);
-    expect(await link.run(['true'], LIMIT)).toMatchObject({ failure: { kind: 'timeout' } });
-    await expect.poll(link.state).toMatchObject({ state: 'up' });
+    const { connection } = linksTo(configFile, ['node01'], 1000);
+    expect(await connection.run(['true'], LIMIT)).toMatchObject({ failure: { kind: 'timeout' } });
+    await expect.poll(connection.state).toMatchObject({ state: 'up' });
   });
 
   it('is started again if its link was only that of a manual', async () => {
-    const { link, path } = await giveUpAfter('echo For a faster tunnel, see https://docs.example/numpy >&2');
+    const { connection, path } = await giveUpAfter(
+      'echo For a faster tunnel, see https://docs.example/numpy >&2',
+    );
     await expect.poll(() => readFileSync(path('starts'), 'utf8')).toContain('\n\n');
     writeFileSync(path('token'), '');
-    await expect.poll(link.state).toMatchObject({ state: 'up' });
+    await expect.poll(connection.state).toMatchObject({ state: 'up' });
   });
 });
 
@@ -211,19 +213,21 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('an ssh agent', () => {
   it('that signs one request at a time gets the logins one after the other', async () => {
     const { configFile, requests } = await withToken((isBusy) => isBusy);
     const names = ['a', 'b', 'c', 'd', 'e'];
-    const { links } = linksTo(configFile, names);
-    const ran = await Promise.all(names.map((name) => links.link(name)?.run(['true'], { timeoutMs: 4000 })));
+    const { connections } = linksTo(configFile, names);
+    const ran = await Promise.all(
+      names.map((name) => connections.connection(name)?.run(['true'], { timeoutMs: 4000 })),
+    );
     expect(ran).toMatchObject(names.map(() => ({ ok: true })));
     expect(requests()).toBeGreaterThan(names.length);
   });
 
   it('that always refuses is named, and is asked only twice', async () => {
     const { configFile, requests } = await withToken(() => true);
-    const { link, links } = linksTo(configFile);
+    const { connection, connections } = linksTo(configFile);
     const failure = { kind: 'agent', detail: expect.stringContaining('agent refused operation') as unknown };
-    expect(await link.run(['true'], LIMIT)).toMatchObject({ failure });
-    expect([requests(), links.hasGivenUp()]).toEqual([2, true]);
-    expect(await links.testLogin('node01', NEVER)).toMatchObject({ failure });
+    expect(await connection.run(['true'], LIMIT)).toMatchObject({ failure });
+    expect([requests(), connections.hasGivenUp()]).toEqual([2, true]);
+    expect(await connections.testLogin('node01', NEVER)).toMatchObject({ failure });
   });
 });
 
@@ -231,8 +235,8 @@ it.skipIf(toolOrSkip('sshd') ?? toolOrSkip('tinysshd'))('tinyssh is named, by th
   const { configFile, configure, path } = await serve();
   execFileSync(toolPath('tinysshd-makekey') ?? '', ['-q', path('keys')]);
   configure(`ProxyCommand ${toolPath('tinysshd')} -q ${path('keys')}`);
-  const { link, links } = linksTo(configFile);
+  const { connection, connections } = linksTo(configFile);
   const failure = { kind: 'unsupported', detail: expect.stringContaining('tinyssh') as unknown };
-  expect(await link.run(['true'], LIMIT)).toMatchObject({ failure });
-  expect(await links.testLogin('node01', NEVER)).toMatchObject({ failure });
+  expect(await connection.run(['true'], LIMIT)).toMatchObject({ failure });
+  expect(await connections.testLogin('node01', NEVER)).toMatchObject({ failure });
 });

@@ -5,46 +5,50 @@ import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import type { FeedState, LinkState, Observation } from '../../../../src/model/observation.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { OpenEnd } from '../../../../src/observe/ssh/types.ts';
+import type { FeedState, Observation, SshState } from '../../../../src/model/observation.ts';
 import {
   createFeed,
   type Feed,
   type FeedOptions,
   type FeedSession,
   feedRetryMs,
-  troubleOf,
-} from '../../../../src/observe/systemd/feed.ts';
+  problemOfCommandEnd,
+} from '../../../../src/observe/collect/feed.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
+import type { OpenCommandEnd } from '../../../../src/observe/ssh/types.ts';
 import { answer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
-const UP: LinkState = { state: 'up', sinceMs: 0 };
-const DOWN: LinkState = {
+const UP: SshState = { state: 'up', sinceMs: 0 };
+const DOWN: SshState = {
   state: 'failed',
   sinceMs: 0,
   failure: { kind: 'timeout', detail: 'timed out', remedy: 'check power' },
 };
-const CLOSED: OpenEnd = {
+const CLOSED: OpenCommandEnd = {
   kind: 'failed',
   failure: { kind: 'closed', detail: 'the connection ended under the command', remedy: 'by itself' },
 };
-const gone = (exitCode: number, stderr = ''): OpenEnd => ({ kind: 'exited', exitCode, stderr });
+const gone = (exitCode: number, stderr = ''): OpenCommandEnd => ({ kind: 'exited', exitCode, stderr });
 
 /** A connection whose commands the test starts and ends. */
 const puppet = () => {
-  let state: LinkState = { state: 'none' };
-  const opened: { readonly words: readonly string[]; closes: number; end: (how: OpenEnd) => void }[] = [];
+  let state: SshState = { state: 'none' };
+  const opened: {
+    readonly message: readonly string[];
+    closes: number;
+    end: (how: OpenCommandEnd) => void;
+  }[] = [];
   let asked = 0;
-  const link: FeedOptions['link'] = {
+  const connection: FeedOptions['connection'] = {
     run: () => Promise.reject(new Error('a feed only opens its command')),
     runLine: () => Promise.reject(new Error('a feed only opens its command')),
     state: () => state,
-    open: async (words) => {
+    open: async (message) => {
       asked += 1;
       if (state.state !== 'up') return { ok: false, failure: { kind: 'closed', detail: 'no', remedy: '' } };
-      const { promise: ended, resolve: end } = Promise.withResolvers<OpenEnd>();
-      const life = { words, closes: 0, end };
+      const { promise: ended, resolve: end } = Promise.withResolvers<OpenCommandEnd>();
+      const life = { message, closes: 0, end };
       opened.push(life);
       const pipe = (): PassThrough => new PassThrough();
       const close = (): void => {
@@ -53,22 +57,22 @@ const puppet = () => {
       return { ok: true, command: { stdin: pipe(), stdout: pipe(), stderr: pipe(), ended, close } };
     },
   };
-  const enter = (feed: Feed, next: LinkState): void => {
+  const enter = (feed: Feed, next: SshState): void => {
     state = next;
-    feed.onLink(next);
+    feed.onConnectionState(next);
   };
-  return { link, opened, enter, asked: () => asked };
+  return { connection, opened, enter, asked: () => asked };
 };
 
 const watched = (options: Partial<FeedOptions> = {}) => {
-  const { link, opened, enter, asked } = puppet();
+  const { connection, opened, enter, asked } = puppet();
   const states: FeedState[] = [];
   const sessions: FeedSession[] = [];
   let cleaned = 0;
   const feed = createFeed({
     node: 'node01',
     feed: 'journal',
-    link,
+    connection,
     command: ['tail', '-f'],
     read: (session) => {
       sessions.push(session);
@@ -76,7 +80,7 @@ const watched = (options: Partial<FeedOptions> = {}) => {
         cleaned += 1;
       };
     },
-    missing: 'install it',
+    installRemedy: 'install it',
     clock: systemClock,
     observe: (observation: Observation) => {
       if (observation.kind === 'feed') states.push(observation.state);
@@ -89,9 +93,9 @@ const watched = (options: Partial<FeedOptions> = {}) => {
     asked,
     states,
     sessions,
-    enter: (state: LinkState) => enter(feed, state),
+    enter: (state: SshState) => enter(feed, state),
     cleaned: () => cleaned,
-    words: () => states.map(({ state }) => state),
+    message: () => states.map(({ state }) => state),
   };
 };
 
@@ -105,20 +109,20 @@ describe('a feed', () => {
   const settle = (ms = 0): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
 
   it('opens when the connection is up, and reports when it is live', async () => {
-    const { enter, opened, sessions, words } = watched();
+    const { enter, opened, sessions, message } = watched();
     enter({ state: 'connecting', sinceMs: 0 });
     await settle(5000);
     expect(opened).toHaveLength(0);
     enter(UP);
     await settle();
-    expect(opened.map((life) => life.words)).toEqual([['tail', '-f']]);
-    sessions[0]?.live();
-    sessions[0]?.live();
-    expect(words()).toEqual(['opening', 'live']);
+    expect(opened.map((life) => life.message)).toEqual([['tail', '-f']]);
+    sessions[0]?.markLive();
+    sessions[0]?.markLive();
+    expect(message()).toEqual(['opening', 'live']);
   });
 
   it('opens again after an end, later each time, and reports repeated failures once', async () => {
-    const { enter, opened, states, words } = watched();
+    const { enter, opened, states, message } = watched();
     enter(UP);
     await settle();
     for (const [index, waitMs] of [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000].entries()) {
@@ -128,24 +132,24 @@ describe('a feed', () => {
       await settle(1);
       expect(opened).toHaveLength(index + 2);
     }
-    expect(words()).toEqual(['opening', 'failed']);
+    expect(message()).toEqual(['opening', 'failed']);
     expect(states[1]).toMatchObject({ detail: 'tail ended with 1: broken' });
   });
 
   it('opens again soon if it had been live for a while', async () => {
-    const { enter, opened, sessions, words } = watched();
+    const { enter, opened, sessions, message } = watched();
     enter(UP);
     await settle();
     for (const waitMs of [1000, 2000, 4000]) {
       opened.at(-1)?.end(gone(1));
       await settle(waitMs);
     }
-    sessions.at(-1)?.live();
+    sessions.at(-1)?.markLive();
     await settle(30_000);
     opened.at(-1)?.end(gone(1));
     await settle(1000);
     expect(opened).toHaveLength(5);
-    expect(words()).toEqual(['opening', 'failed', 'live', 'failed']);
+    expect(message()).toEqual(['opening', 'failed', 'live', 'failed']);
   });
 
   it('tries a missing command only every five minutes', async () => {
@@ -163,26 +167,26 @@ describe('a feed', () => {
   it('tries its next command at once if one is refused, and begins with the first one next time', async () => {
     const { enter, opened, sessions, states } = watched({
       command: ['tail'],
-      fallback: (words) => (words.length === 1 ? ['sudo', '-n', ...words] : undefined),
+      fallback: (message) => (message.length === 1 ? ['sudo', '-n', ...message] : undefined),
     });
     const refused = { kind: 'refused', detail: 'no \u001b[31mright', remedy: 'ask' } as const;
     enter(UP);
     await settle();
     sessions[0]?.fail(refused);
     await settle();
-    expect(opened.map((life) => life.words)).toEqual([['tail'], ['sudo', '-n', 'tail']]);
+    expect(opened.map((life) => life.message)).toEqual([['tail'], ['sudo', '-n', 'tail']]);
     expect(opened[0]?.closes).toBe(1);
     expect(states.map(({ state }) => state)).toEqual(['opening']);
     sessions[1]?.fail(refused);
     await settle(299_999);
     expect(opened).toHaveLength(2);
     await settle(1);
-    expect(opened[2]?.words).toEqual(['tail']);
+    expect(opened[2]?.message).toEqual(['tail']);
     expect(JSON.stringify(states)).not.toContain('\\u001b');
   });
 
   it('waits while the connection is down, and opens as soon as it is up', async () => {
-    const { enter, opened, words } = watched();
+    const { enter, opened, message } = watched();
     enter(UP);
     await settle();
     opened[0]?.end(CLOSED);
@@ -193,7 +197,7 @@ describe('a feed', () => {
     enter(UP);
     await settle();
     expect(opened).toHaveLength(2);
-    expect(words()).toEqual(['opening', 'failed']);
+    expect(message()).toEqual(['opening', 'failed']);
   });
 
   it('waits for the connection if that ended before the command', async () => {
@@ -220,16 +224,16 @@ describe('a feed', () => {
   });
 
   it('closes its command, cleans up once and reports nothing more after it was closed', async () => {
-    const { enter, feed, opened, sessions, cleaned, words } = watched();
+    const { enter, feed, opened, sessions, cleaned, message } = watched();
     enter(UP);
     await settle();
     feed.close();
     opened[0]?.end(CLOSED);
-    sessions[0]?.live();
+    sessions[0]?.markLive();
     enter(UP);
     await settle(600_000);
     expect([opened.length, opened[0]?.closes, cleaned()]).toEqual([1, 1, 1]);
-    expect(words()).toEqual(['opening']);
+    expect(message()).toEqual(['opening']);
   });
 
   it('closes a command that opens after the feed was closed', async () => {
@@ -279,7 +283,7 @@ describe('why a feed ended', () => {
     [gone(126), 'refused', 'tail may not be run'],
     [gone(127, 'not found'), 'refused', 'tail is not there'],
   ])('depends on the end of its command: %o', (end, kind, detail) => {
-    expect(troubleOf(end, 'tail', 'install it')).toMatchObject({ kind, detail });
+    expect(problemOfCommandEnd(end, 'tail', 'install it')).toMatchObject({ kind, detail });
   });
 });
 
@@ -291,33 +295,33 @@ describe('a feed over ssh', () => {
     });
     const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
     const feeds: Feed[] = [];
-    const links = createLinks({
+    const connections = createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 3000, maxChannels: 1 },
       runtimeDir,
       clock: systemClock,
       onState: (_, state) => {
-        for (const feed of feeds) feed.onLink(state);
+        for (const feed of feeds) feed.onConnectionState(state);
       },
     });
-    const link = links.link('node01');
-    if (link === undefined) throw new Error('no link');
+    const connection = connections.connection('node01');
+    if (connection === undefined) throw new Error('no link');
     const states: FeedState[] = [];
     let heard = '';
     const make = (command: string): Feed =>
       createFeed({
         node: 'node01',
         feed: 'journal',
-        link,
+        connection,
         command: [command],
-        read: ({ command: { stdout }, live }) => {
+        read: ({ command: { stdout }, markLive }) => {
           stdout.on('data', (chunk: Buffer) => {
             heard += chunk.toString();
-            live();
+            markLive();
           });
           return () => stdout.removeAllListeners('data');
         },
-        missing: 'install it',
+        installRemedy: 'install it',
         clock: systemClock,
         observe: (observation) => {
           if (observation.kind === 'feed') states.push(observation.state);
@@ -325,17 +329,17 @@ describe('a feed over ssh', () => {
       });
     try {
       feeds.push(make('talk'));
-      await links.preflight({ interactive: false, write: () => {} });
+      await connections.preflight({ interactive: false, write: () => {} });
       await waitFor(() => expect(heard).toBe('hello'));
       server.drop();
       await waitFor(() => expect(heard).toBe('hellohello'));
       expect(states.map(({ state }) => state)).toEqual(['opening', 'live', 'failed', 'live']);
       feeds.push(make('missing'));
-      feeds.at(-1)?.onLink(link.state());
+      feeds.at(-1)?.onConnectionState(connection.state());
       await waitFor(() => expect(states.at(-1)).toMatchObject({ detail: 'missing is not there' }));
     } finally {
       for (const feed of feeds) feed.close();
-      await links.close();
+      await connections.close();
       await server.close();
       rmSync(runtimeDir, { recursive: true, force: true });
     }

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { usedUpDisks } from '../../../../src/diagnose/health/host-faults.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { hostCollector } from '../../../../src/observe/systemd/ask-host.ts';
-import { parseHost } from '../../../../src/observe/systemd/host.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { hostCollector } from '../../../../src/observe/host/host-collector.ts';
+import { parseHost } from '../../../../src/observe/host/host-command.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
 
@@ -178,8 +178,13 @@ describe('a question to a real shell', () => {
         execFile('/bin/sh', ['-c', line], { env }, (_, stdout) => resolve({ ok: true, stdout }));
       });
     const services = folders.map((dataDir, at) => ({ name: `s${at}`, unit: `s${at}.service`, dataDir }));
-    const [topology, node] = [{ services } as never, { services: services.map(({ name }) => name) } as never];
-    const answer = await question({ shell: shellOn({ runLine } as unknown as Link), topology, node });
+    const topology = { services } as never;
+    const node = { services: services.map(({ name }) => name) } as never;
+    const answer = await question({
+      shell: shellOn({ runLine } as unknown as SshConnection),
+      topology,
+      node,
+    });
     return answer?.kind === 'host' ? answer.host : undefined;
   };
 

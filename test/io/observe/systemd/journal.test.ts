@@ -6,9 +6,9 @@ import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, JobEnd, LogLine, Observation } from '../../../../src/model/observation.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { Feed } from '../../../../src/observe/systemd/feed.ts';
-import { type JournalOptions, journalFeed, refusalOf } from '../../../../src/observe/systemd/journal.ts';
+import type { Feed } from '../../../../src/observe/collect/feed.ts';
+import { type JournalOptions, journalFeed, refusalOf } from '../../../../src/observe/journal/journalctl.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { answer, type Exec, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../../demo/demos.ts';
@@ -36,17 +36,17 @@ const follow = async (
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   const heard: Heard = { lines: [], ends: [], states: [], seen: { dropped: 0 } };
   let feed: Feed | undefined;
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: target, target }],
     ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 2 },
     runtimeDir,
     clock: systemClock,
-    onState: (_, state) => feed?.onLink(state),
+    onState: (_, state) => feed?.onConnectionState(state),
   });
-  const link = links.link(target);
-  if (link === undefined) throw new Error('no link');
+  const connection = connections.connection(target);
+  if (connection === undefined) throw new Error('no link');
   feed = journalFeed({
-    ...{ node: target, link, units, sudo, aliases, clock: systemClock },
+    ...{ node: target, connection, units, sudo, aliases, clock: systemClock },
     observe: (observation: Observation) => {
       if (observation.kind === 'feed') heard.states.push(observation.state);
       if (observation.kind === 'job-end') heard.ends.push(observation.end);
@@ -57,10 +57,10 @@ const follow = async (
   });
   onTestFinished(async () => {
     feed?.close();
-    await links.close();
+    await connections.close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
-  await links.preflight({ interactive: false, write: () => {} });
+  await connections.preflight({ interactive: false, write: () => {} });
   return heard;
 };
 

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { ServerChannel } from 'ssh2';
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import type { LogBatches, LogPart, LogRequest, LogSource } from '../../../../src/logs/model.ts';
-import { createLinks, type Links } from '../../../../src/observe/ssh/control.ts';
-import { createLogSessions, type LogSessions } from '../../../../src/observe/systemd/log-sessions.ts';
+import type { LogBatches, LogPart, LogRequest, LogSource } from '../../../../src/logs/log-types.ts';
+import { createLogSessions, type LogSessions } from '../../../../src/observe/journal/log-sessions.ts';
+import { createSshPool, type SshPool } from '../../../../src/observe/ssh/pool.ts';
 import { answer, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
@@ -42,19 +42,20 @@ const open = async (
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   let sessions: LogSessions | undefined;
   let maySudo = sudo;
-  const linksTo = ({ configFile }: SshServer): Links =>
-    createLinks({
+  const linksTo = ({ configFile }: SshServer): SshPool =>
+    createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 2 },
       runtimeDir,
       clock: systemClock,
-      onState: (node, state) => sessions?.onLink(node, state),
+      onState: (node, state) => sessions?.onConnectionState(node, state),
     });
-  let links: Links | undefined = linksTo(server);
-  const connect = async (): Promise<unknown> => links?.preflight({ interactive: false, write: () => {} });
+  let connections: SshPool | undefined = linksTo(server);
+  const connect = async (): Promise<unknown> =>
+    connections?.preflight({ interactive: false, write: () => {} });
   const delivered: LogBatches[] = [];
   sessions = createLogSessions({
-    link: (node) => links?.link(node),
+    connection: (node) => connections?.connection(node),
     sudo: () => maySudo,
     clock: systemClock,
     deliver: (one) => delivered.push(one),
@@ -62,7 +63,7 @@ const open = async (
   const opened = sessions;
   onTestFinished(async () => {
     opened.close();
-    await links?.close();
+    await connections?.close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
   opened.open({ session: 7, mode, parts: [{ node: 'node01', units: ['a.service'], ...change }] });
@@ -81,8 +82,8 @@ const open = async (
     heard,
     sessions: opened,
     reconnect: async (to, meanwhile) => {
-      const closed = links?.close();
-      links = to && linksTo(to);
+      const closed = connections?.close();
+      connections = to && linksTo(to);
       opened.rebind();
       await meanwhile?.();
       await Promise.all([closed, connect()]);

@@ -5,8 +5,8 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { processStatsCollector } from '../../../../src/observe/systemd/process-stats.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { processStatsCollector } from '../../../../src/observe/processes/process-stats.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -27,12 +27,12 @@ const watchServer = async () => {
   const port = Number(String(await once(child.stdout, 'data')));
   const sshd = await startSshd();
   onTestFinished(sshd.close);
-  const { link } = linksTo(sshd.configFile);
-  const lines = vi.spyOn(link, 'runLine');
+  const { connection } = linksTo(sshd.configFile);
+  const lines = vi.spyOn(connection, 'runLine');
   const topology = topologyOf(
     `{ name: c, services: [{ name: api, unit: api.service, checks: [{ id: up, kind: tcp, port: ${port} }] }] }`,
   );
-  const ask = collectorOn(processStatsCollector, link, { topology, addresses: new Set(['127.0.0.1']) });
+  const ask = collectorOn(processStatsCollector, connection, { topology, addresses: new Set(['127.0.0.1']) });
   const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
   const listsSockets = () => lines.mock.lastCall?.[0].includes('syn-sent');
   return { child, port, listsSockets, processStats: () => ask({ snapshot: { atMs: 0, units } }) };
@@ -82,13 +82,13 @@ it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
 it.runIf(canRun)('tells that the filter of a node refuses the question', async () => {
   const sshd = await startSshd('ForceCommand exit 126');
   onTestFinished(sshd.close);
-  const { link } = linksTo(sshd.configFile);
+  const { connection } = linksTo(sshd.configFile);
   const blindSpots = async () => {
     const found: unknown[] = [];
     await collectorOn(
       processStatsCollector,
-      link,
-    )({ shell: shellOn(link, {}, (some) => found.push(...some)) });
+      connection,
+    )({ shell: shellOn(connection, {}, (some) => found.push(...some)) });
     return found;
   };
   await expect.poll(blindSpots).toMatchObject([{ why: 'the node refuses the command' }]);

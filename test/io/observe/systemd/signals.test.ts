@@ -7,10 +7,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import type { UnitName } from '../../../../src/model/topology.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
+import { busFeed } from '../../../../src/observe/systemd/bus-feed.ts';
 import { encodeMessage, MESSAGE_TYPE } from '../../../../src/observe/systemd/dbus/message.ts';
 import type { SignalFeed } from '../../../../src/observe/systemd/signal-feed.ts';
-import { busFeed } from '../../../../src/observe/systemd/signals.ts';
 import { answer, type Exec, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { recording } from '../../../unit/observe/systemd/bus-recording.ts';
@@ -30,24 +30,24 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   const moved: string[] = [];
   let looks = 0;
   let signalFeed: SignalFeed | undefined;
-  const links = createLinks({
+  const connections = createSshPool({
     nodes: [{ name: node, target: node }],
     ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 1 },
     runtimeDir,
     clock: systemClock,
     onState: () => {},
   });
-  await links.preflight({ interactive: false, write: () => {} });
-  const link = links.link(node);
-  if (link === undefined) throw new Error('no link');
+  await connections.preflight({ interactive: false, write: () => {} });
+  const connection = connections.connection(node);
+  if (connection === undefined) throw new Error('no link');
   const feed = busFeed({
-    ...{ node, link, units: UNITS, clock },
+    ...{ node, connection, units: UNITS, clock },
     observe: (observation) => {
       observed.push(observation);
       if (observation.kind === 'unit') units.set(observation.unit.unit, observation.unit);
     },
-    known: (_, unit) => units.get(unit),
-    onMoved: (_, names) => moved.push(...names),
+    latestFacts: (_, unit) => units.get(unit),
+    onUnitsChanged: (_, names) => moved.push(...names),
     takeSnapshot: () => {
       looks += 1;
     },
@@ -61,10 +61,10 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   });
   onTestFinished(async () => {
     feed.close();
-    await links.close();
+    await connections.close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
-  feed.onLink(link.state());
+  feed.onConnectionState(connection.state());
   const states = (): FeedState[] =>
     observed.flatMap((observation) => (observation.kind === 'feed' ? [observation.state] : []));
   const reaches = (state: FeedState['state']) =>

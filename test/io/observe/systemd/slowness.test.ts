@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { measureFlows, parseConnections } from '../../../../src/observe/systemd/connections.ts';
 import {
   limitsBetween,
   parseCgroupFiles,
   parseProcessGroups,
-} from '../../../../src/observe/systemd/limits.ts';
-import { WAIT_PARTS } from '../../../../src/observe/systemd/waits.ts';
+} from '../../../../src/observe/processes/limits.ts';
+import { measureFlows, parseConnections } from '../../../../src/observe/sockets/connections.ts';
+import { WAIT_PARTS } from '../../../../src/observe/sockets/waits.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
 /** Connects to a server that answers only `PING`, and exchanges one such message. */

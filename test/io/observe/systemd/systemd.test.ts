@@ -6,12 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { instancesIn, withUnloaded } from '../../../../src/observe/systemd/instances.ts';
 import { showCommand } from '../../../../src/observe/systemd/properties.ts';
 import { relationsCollector } from '../../../../src/observe/systemd/relations.ts';
-import { UNIT_PROPERTIES } from '../../../../src/observe/systemd/show.ts';
-import { parseSnapshot, snapshotCommand, takeSnapshot } from '../../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand, takeSnapshot } from '../../../../src/observe/systemd/snapshot.ts';
+import { UNIT_PROPERTIES } from '../../../../src/observe/systemd/unit-facts.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 import { type Exec, startSshServer } from '../../../helpers/ssh-server.ts';
@@ -157,25 +157,25 @@ describe('lookAtNode over a real ssh', () => {
     };
     const server = await startSshServer({ exec });
     cleanups.push(() => server.close());
-    const links = createLinks({
+    const connections = createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 3000, maxChannels: 4 },
       runtimeDir: directory,
       clock: systemClock,
       onState: () => {},
     });
-    cleanups.push(() => links.close());
-    const link = links.link('node01');
-    if (link === undefined) throw new Error('no link');
-    return link;
+    cleanups.push(() => connections.close());
+    const connection = connections.connection('node01');
+    if (connection === undefined) throw new Error('no link');
+    return connection;
   };
 
   it('returns the units and the boot id of the node', async () => {
-    const link = await nodeWith(
+    const connection = await nodeWith(
       `case "$*" in *Version*) cat ${fixture('show-manager.out')};; *) cat ${fixture('show-13-units.out')};; esac`,
     );
     const before = Date.now();
-    const seen = await takeSnapshot(link, thirteen, { clock: systemClock, timeoutMs: 10_000 });
+    const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
     expect(seen).toMatchObject({
       ok: true,
       snapshot: { systemState: 'running', bootId: expect.any(String) },
@@ -196,11 +196,11 @@ for unit; do
 done`;
 
   it('dates the snapshot after the wait for the login, when the node reads its clock', async () => {
-    const link = await nodeWith(withoutUtf8('none'));
+    const connection = await nodeWith(withoutUtf8('none'));
     let waitedMs = 0;
     const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + waitedMs };
     const before = Date.now();
-    const taking = takeSnapshot(link, ['iam.service'], { clock, timeoutMs: 10_000 });
+    const taking = takeSnapshot(connection, ['iam.service'], { clock, timeoutMs: 10_000 });
     waitedMs = 20_000;
     const seen = await taking;
     expect(seen.ok && seen.snapshot.atMs).toBeGreaterThanOrEqual(before + waitedMs);
@@ -210,13 +210,13 @@ done`;
   it.each(['iam.service', 'chainfire.service', 'cluster-health-check.service'])(
     'names %s, which systemctl cannot show, and loses no other unit',
     async (culprit) => {
-      const link = await nodeWith(withoutUtf8(culprit));
-      const seen = await takeSnapshot(link, thirteen, { clock: systemClock, timeoutMs: 10_000 });
+      const connection = await nodeWith(withoutUtf8(culprit));
+      const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
       const loads = new Map(seen.ok ? seen.snapshot.units.map(({ unit, load }) => [unit, load]) : []);
       expect(loads).toEqual(
         new Map(thirteen.map((unit) => [unit, unit === culprit ? 'unreadable' : 'loaded'])),
       );
-      const relations = await collectorOn(relationsCollector, link)({ units: thirteen });
+      const relations = await collectorOn(relationsCollector, connection)({ units: thirteen });
       expect(relations?.map(({ unit }) => unit)).toEqual(thirteen.filter((unit) => unit !== culprit));
     },
   );
@@ -233,9 +233,9 @@ case "$*" in
 esac`;
 
   it('tells the timer of a job, with one command once the timer is known', async () => {
-    const link = await nodeWith(nightly);
+    const connection = await nodeWith(nightly);
     const look = (triggers?: readonly string[]) =>
-      takeSnapshot(link, ['backup.service'], { clock: systemClock, timeoutMs: 10_000, triggers });
+      takeSnapshot(connection, ['backup.service'], { clock: systemClock, timeoutMs: 10_000, triggers });
     const timer = {
       ...{ unit: 'backup.timer', active: 'active', lastMs: 3_723_500 },
       nextDate: 'Fri 2026-12-25 02:00:00 UTC',
@@ -266,7 +266,7 @@ for unit; do
 done`;
 
   it('finds the instances of a template, and marks those that systemd has unloaded', async () => {
-    const link = await nodeWith(withWorkers);
+    const connection = await nodeWith(withWorkers);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
     const run = (id: string, unitFile: string): void =>
@@ -277,7 +277,11 @@ done`;
     let instances: readonly string[] = [];
     const look = async (): Promise<readonly string[]> => {
       const names = ['db.service', 'worker@*.service'];
-      const seen = await takeSnapshot(link, names, { clock: systemClock, timeoutMs: 10_000, instances });
+      const seen = await takeSnapshot(connection, names, {
+        clock: systemClock,
+        timeoutMs: 10_000,
+        instances,
+      });
       if (!seen.ok) throw new Error(seen.failure.detail);
       instances = instancesIn(seen.snapshot.units, names);
       return seen.snapshot.units.map(({ unit, load, active }) => `${unit} ${load} ${active}`);
@@ -309,11 +313,11 @@ done`;
   });
 
   it('says the same of a template whose instances are all stopped, whether it has seen them or not', async () => {
-    const link = await nodeWith(withWorkers);
+    const connection = await nodeWith(withWorkers);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const look = async (...instances: readonly string[]) => {
       const options = { clock: systemClock, timeoutMs: 10_000, instances };
-      const seen = await takeSnapshot(link, ['worker@*.service'], options);
+      const seen = await takeSnapshot(connection, ['worker@*.service'], options);
       return seen.ok && seen.snapshot.units;
     };
     const facts = { load: 'unloaded', active: 'inactive', sub: 'dead', unitFile: 'disabled' };
@@ -322,12 +326,15 @@ done`;
   });
 
   it('asks for all new instances at once: there may be hundreds', async () => {
-    const link = await nodeWith(`echo "$1" >>"$0.log"\n${withWorkers}`);
+    const connection = await nodeWith(`echo "$1" >>"$0.log"\n${withWorkers}`);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
     const names = Array.from({ length: 60 }, (_, index) => `worker@${index}.service`);
     for (const name of names) writeFileSync(join(workers, name), 'ActiveState=active\nSubState=running\n');
-    const seen = await takeSnapshot(link, ['worker@*.service'], { clock: systemClock, timeoutMs: 10_000 });
+    const seen = await takeSnapshot(connection, ['worker@*.service'], {
+      clock: systemClock,
+      timeoutMs: 10_000,
+    });
     expect(seen.ok && seen.snapshot.units.map(({ unit }) => unit)).toEqual(names);
     expect(readFileSync(join(nodeDirectory, 'systemctl.log'), 'utf8')).toBe(
       'show\nlist-units\nlist-jobs\nshow\n',
@@ -345,10 +352,10 @@ done`;
   });
 
   it('loses no unit of the node when the systemd of the account hangs', async () => {
-    const link = await nodeWith(`case $1 in --user) exec sleep 8;; esac\n${withWorkers}`);
+    const connection = await nodeWith(`case $1 in --user) exec sleep 8;; esac\n${withWorkers}`);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const units = ['db.service', 'user/sync.service'];
-    const seen = await takeSnapshot(link, units, { clock: systemClock, timeoutMs: 5000 });
+    const seen = await takeSnapshot(connection, units, { clock: systemClock, timeoutMs: 5000 });
     expect(seen).toMatchObject({
       ok: true,
       snapshot: { units: [{ unit: 'db.service', load: 'loaded' }, { load: 'unreadable' }] },
@@ -356,29 +363,34 @@ done`;
   });
 
   it('reports a template without instances as a unit that does not exist', async () => {
-    const link = await nodeWith(
+    const connection = await nodeWith(
       `case "$*" in *Version*) cat ${fixture('show-manager.out')};; *list-jobs*) echo 'No jobs running.';; esac`,
     );
-    const seen = await takeSnapshot(link, ['worker@*.service'], { clock: systemClock, timeoutMs: 10_000 });
+    const seen = await takeSnapshot(connection, ['worker@*.service'], {
+      clock: systemClock,
+      timeoutMs: 10_000,
+    });
     expect(seen).toMatchObject({ snapshot: { units: [{ unit: 'worker@*.service', load: 'not-found' }] } });
   });
 
   it('reports the error message of a node without systemd', async () => {
-    const link = await nodeWith(
+    const connection = await nodeWith(
       'echo "System has not been booted with systemd as init system (PID 1)." >&2; exit 1',
     );
-    expect(await takeSnapshot(link, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject({
-      ok: false,
-      failure: {
-        kind: 'no-systemd',
-        detail: 'systemctl did not answer: System has not been booted with systemd as init system (PID 1).',
+    expect(await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject(
+      {
+        ok: false,
+        failure: {
+          kind: 'no-systemd',
+          detail: 'systemctl did not answer: System has not been booted with systemd as init system (PID 1).',
+        },
       },
-    });
+    );
   });
 
   it('reports that systemctl did not answer', async () => {
-    const link = await nodeWith('exit 0');
-    const seen = await takeSnapshot(link, thirteen, { clock: systemClock, timeoutMs: 10_000 });
+    const connection = await nodeWith('exit 0');
+    const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
     expect(seen).toMatchObject({
       ok: false,
       failure: { kind: 'no-systemd', detail: 'systemctl did not answer' },
@@ -386,12 +398,14 @@ done`;
   });
 
   it('recognises rescue mode, in which the bus is stopped', async () => {
-    const link = await nodeWith(
+    const connection = await nodeWith(
       'echo "Failed to connect to bus: No such file or directory" >&2; exit 1',
       'echo invocation:rescue.service',
     );
-    expect(await takeSnapshot(link, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject({
-      failure: { kind: 'no-systemd', detail: 'the node is in rescue mode' },
-    });
+    expect(await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject(
+      {
+        failure: { kind: 'no-systemd', detail: 'the node is in rescue mode' },
+      },
+    );
   });
 });

@@ -5,8 +5,8 @@ import { bareDesk, confirm, type Desk, type Node, nodes, onHost, sh, shown } fro
 
 const FIND_MEMBER = /find the most advanced Galera member/u;
 const PROCEDURE = [
-  { words: expect.stringMatching(FIND_MEMBER) },
-  { words: expect.stringContaining('galera_new_cluster') },
+  { message: expect.stringMatching(FIND_MEMBER) },
+  { message: expect.stringContaining('galera_new_cluster') },
 ];
 const GRASTATE = '/var/lib/mysql/grastate.dat';
 const SETTINGS = `[mysqld]
@@ -47,7 +47,7 @@ const stopInOrder = async (): Promise<void> => {
   }
 };
 
-const stepsAt = async ({ run }: Desk): Promise<readonly { readonly words: string }[]> =>
+const stepsAt = async ({ run }: Desk): Promise<readonly { readonly message: string }[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 
 it('shows the bootstrap after an orderly stop, with and without saved state, and then starts the others', async () => {
@@ -100,7 +100,7 @@ it('shows the bootstrap after a crash, while members hang in their start and one
 it('shows no bootstrap for standalone servers', async () => {
   await installServers();
   await onAll('systemctl start mariadb; systemctl stop mariadb');
-  const words = (await stepsAt(bareDesk())).map((step) => step.words).join('\n');
+  const words = (await stepsAt(bareDesk())).map((step) => step.message).join('\n');
   expect(words).toContain('mariadb on node01');
   expect(words).not.toContain('Galera');
 });

@@ -26,7 +26,7 @@ const watchSearchRestart = async (at: Desk): Promise<void> => {
   expect(await shown(NODE, 'api', 'ActiveState')).toBe('active');
 };
 
-type Finding = Readonly<Record<'check' | 'state' | 'words' | 'remedy', string>>;
+type Finding = Readonly<Record<'check' | 'state' | 'message' | 'remedy', string>>;
 
 const problems = async ({ run }: Desk): Promise<readonly Finding[]> =>
   JSON.parse((await run('doctor', '--json')).stdout).nodes[0].findings.filter(
@@ -70,10 +70,10 @@ describe('other tools', () => {
     expect(await problems(desk())).toEqual(
       expect.arrayContaining([
         expect.objectContaining({
-          words: 'ports and connections: ss is not installed',
+          message: 'ports and connections: ss is not installed',
           remedy: 'install iproute2 there',
         }),
-        expect.objectContaining({ words: 'changed files: its find lacks an option' }),
+        expect.objectContaining({ message: 'changed files: its find lacks an option' }),
       ]),
     );
   });
@@ -152,7 +152,7 @@ describe('what is out of sight', () => {
       printf '[Service]\\nProtectProc=invisible\\n' >/etc/systemd/system/ssh.service.d/hide.conf
       systemctl daemon-reload; systemctl restart ssh`,
     );
-    expect((await problems(desk())).map(({ words }) => words)).toEqual([
+    expect((await problems(desk())).map(({ message }) => message)).toEqual([
       'the processes of units: /proc hides those of other accounts (hidepid)',
       'the user units of viewer: each account has its own systemd',
       '/var/log/dpkg.log: the account may not read it',

@@ -52,7 +52,7 @@ describe('a plain yes', () => {
     const at = bareDesk();
     await statusSays(at, healthy);
     const { stdout } = await at.run('restart', `patroni@${await primary()}`, '--dry-run', '--json');
-    expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('typed');
+    expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('confirmationText');
   });
 
   it('carries a wrong port to one HAProxy only', async () => {

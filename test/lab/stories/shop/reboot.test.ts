@@ -39,7 +39,7 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);
   await expect.poll(end).toBeDefined();
 
-  expect(end()).toMatchObject({ own: 'reboot', outcome: 'done' });
+  expect(end()).toMatchObject({ customCommand: 'reboot', outcome: 'done' });
   const steps = at.audit().flatMap(({ node, phase }) => (node === undefined ? [] : [phase]));
   expect(steps).toEqual(nodes.flatMap(() => ['intent', 'outcome']));
   expect(new Set([...before, ...(await boots())]).size).toBe(6);

@@ -26,7 +26,8 @@ it('tells two primaries of one group from independent servers, without having se
 
 it('reports a disabled service that a reboot has left stopped, until it is retired on purpose', async () => {
   const down = /Redis is down on node03: stopped, disabled at boot/u;
-  const [watching, polling] = [bareDesk(), bareDesk()];
+  const watching = bareDesk();
+  const polling = bareDesk();
   const openedBefore = await watching.open(160, 40);
   await openedBefore.until(REDIS_OK);
   await onHost('node03', 'systemctl', 'disable', UNIT);

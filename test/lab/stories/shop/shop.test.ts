@@ -126,7 +126,8 @@ describe('a shop that no file describes', () => {
 
   it('says that no node can be read when the user is wrong, and pages nobody', async () => {
     const place = ownDirectory();
-    const [file, paged] = [join(place, 'plasmatop.yaml'), join(place, 'paged')];
+    const file = join(place, 'plasmatop.yaml');
+    const paged = join(place, 'paged');
     writeFileSync(file, `ssh: { user: nobody }\nnotify: { command: [touch, ${paged}] }\n`);
     const at = bareDesk(['--config', file, '--nodes', nodes.join(',')], place);
     const session = await at.open(80, 24);

@@ -32,7 +32,7 @@ describe('a restart of one member of etcd', () => {
     const { stdout } = await bareDesk().run('restart', 'etcd@node02', '--dry-run', '--json');
     const plan = JSON.parse(stdout.split('\n')[0] ?? '');
     expect(plan).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2, expected: 3 }] });
-    expect(plan).not.toHaveProperty('typed');
+    expect(plan).not.toHaveProperty('confirmationText');
   });
 
   it('needs the name while another one is cut off from its peers', async () => {

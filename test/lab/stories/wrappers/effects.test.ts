@@ -54,7 +54,7 @@ it('tells a reload of HAProxy that works from one that cannot bind its port', as
   expect(await reload(at, 'haproxy')).toMatchObject({
     outcome: 'failed',
     exitCode: 1,
-    words: expect.stringContaining('Reload failed!'),
+    message: expect.stringContaining('Reload failed!'),
   });
   expect(await shown(NODE, 'haproxy', 'ReloadResult')).toBe('success');
 });
@@ -138,7 +138,7 @@ it('quotes the error of cloud-init, and offers no rerun that would run nothing',
   expect(await at.status()).toMatchObject({ causes: [{ services: ['cloud-init-main'] }] });
   for (const name of ['cloud-final', 'cloud-init-main']) {
     const { end } = await act(at, 'restart', `${name}@${NODE}`, '--confirm', name);
-    expect(end).toMatchObject({ outcome: 'refused', words: expect.stringContaining('cloud-init status') });
+    expect(end).toMatchObject({ outcome: 'refused', message: expect.stringContaining('cloud-init status') });
   }
 
   // The same wrapper under a name that the console does not know.
@@ -151,7 +151,7 @@ it('quotes the error of cloud-init, and offers no rerun that would run nothing',
   expect((await act(desk(), 'restart', `setup@${NODE}`, '--confirm', 'setup')).end).toMatchObject({
     outcome: 'unverified',
     // The wrapper is `echo | nc`. If nc has already exited when echo writes, then echo's error comes last.
-    words: expect.stringMatching(/Connection refused|echo: I\/O error/u),
+    message: expect.stringMatching(/Connection refused|echo: I\/O error/u),
   });
 });
 
@@ -183,5 +183,5 @@ it('reports no success for a restart of PostgreSQL after which Pgpool-II rejects
   await sh(NODE, `systemd-run --slice=user sh -c 'while sleep .1; do ${query} >/dev/null 2>&1; done'`);
   const { end } = await act(at, 'restart', `postgresql@${NODE}`, '--confirm', 'postgresql');
   expect(await sh(NODE, `${query} || echo rejected`)).toContain('rejected');
-  expect(end).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('pgpool2') });
+  expect(end).toMatchObject({ outcome: 'not-healthy', message: expect.stringContaining('pgpool2') });
 });

@@ -21,6 +21,6 @@ it('names the inhibitor, and does not blame sudo when systemd refuses the reboot
   await sayYes(screen);
   const outcome = () => at.audit().find(({ phase }) => phase === 'outcome');
   await expect.poll(outcome).toMatchObject({ outcome: 'failed' });
-  expect(outcome()?.words).toContain('systemd-inhibit --list');
-  expect(outcome()?.words).not.toContain('ssh.sudo');
+  expect(outcome()?.message).toContain('systemd-inhibit --list');
+  expect(outcome()?.message).not.toContain('ssh.sudo');
 });

@@ -5,8 +5,8 @@
 import { onTestFinished, vi } from 'vitest';
 import type { SshFailure } from '../../../../src/model/observation.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
-import { CANCELLED } from '../../../../src/observe/ssh/connection.ts';
-import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
+import { CANCELLED } from '../../../../src/observe/ssh/master-connection.ts';
+import type { RunResult, SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { type BenchOptions, runnerBench } from '../../../helpers/runner-bench.ts';
 import { startVirtualTime } from '../../harness/virtual-time.ts';
 
@@ -47,7 +47,7 @@ export const bench = async (options: BenchOptions = {}) => {
   let handler: Handler = (_command, reply) => reply(0);
   let refusal: SshFailure | undefined;
   let drop = (): void => {};
-  const run: Link['run'] = async (words, { timeoutMs, signal, input }) => {
+  const run: SshConnection['run'] = async (words, { timeoutMs, signal, input }) => {
     await new Promise((resolve) => setTimeout(resolve, ROUND_TRIP_MS));
     const obstacle = signal?.aborted ? CANCELLED : refusal;
     if (obstacle) return { ok: false, failure: obstacle, sent: false, durationMs: 0 };
@@ -70,7 +70,7 @@ export const bench = async (options: BenchOptions = {}) => {
     handler = next;
   };
   return {
-    ...(await runnerBench({ link: (node) => ({ node, run }) as Link }, { clock, ...options })),
+    ...(await runnerBench({ connection: (node) => ({ node, run }) as SshConnection }, { clock, ...options })),
     handleAll,
     server: {
       commands: (): readonly string[] => commands,

@@ -32,12 +32,12 @@ describe('the plan of a bring-up', () => {
       commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${COMMAND}`],
       starts: ALL,
       leftDown: [],
-      takesAlong: [],
+      propagatesTo: [],
       quorum: [],
       users: [],
       refusals: [],
     });
-    expect(planOf(bringUp)).not.toHaveProperty('typed');
+    expect(planOf(bringUp)).not.toHaveProperty('confirmationText');
   });
 
   it('is refused when nothing is down', async () => {
@@ -69,7 +69,7 @@ describe('a bring-up', () => {
       outcome: 'succeeded',
     });
     expect([...(action.runs ?? [])]).toEqual(ALL.map((unit) => [unit, 'after']));
-    const counts = new Set(actions.flatMap(({ words }) => /^\d of 3/u.exec(words) ?? []));
+    const counts = new Set(actions.flatMap(({ message }) => /^\d of 3/u.exec(message) ?? []));
     expect([...counts]).toEqual(expect.arrayContaining(['0 of 3', '2 of 3']));
     expect(audited()).toMatchObject([
       {
@@ -92,7 +92,7 @@ describe('a bring-up', () => {
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringMatching(
+      message: expect.stringMatching(
         pattern`^brought back .* s; flaredb: ${TWO_LEADERS} still: node01, node02$`,
       ),
     });
@@ -128,7 +128,7 @@ describe('a bring-up', () => {
     });
     expect(await runner.execute(plan)).toMatchObject({
       outcome: 'refused',
-      words: 'it would start flaredb as well now: check the plan again',
+      message: 'it would start flaredb as well now: check the plan again',
     });
     expect(server.commands()).toEqual([]);
   });
@@ -144,7 +144,7 @@ describe('a bring-up', () => {
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'failed',
-      words: expect.stringMatching(/^flaredb: .*exit 3; iam and flaredb-cluster-join: /u),
+      message: expect.stringMatching(/^flaredb: .*exit 3; iam and flaredb-cluster-join: /u),
     });
   });
 
@@ -160,14 +160,14 @@ describe('a bring-up', () => {
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'not-healthy',
-      words: expect.stringMatching(/iam: .*exit 3/u),
+      message: expect.stringMatching(/iam: .*exit 3/u),
     });
   });
 
   it('names the sudoers line for exactly its command', async () => {
     const { server, runner, planOf } = await halfDead();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
-    expect((await runner.execute(planOf(bringUp))).words).toBe(
+    expect((await runner.execute(planOf(bringUp))).message).toBe(
       `exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/${COMMAND.replace('sudo -n ', '')}`,
     );
   });
@@ -203,7 +203,7 @@ describe('a bring-up', () => {
     expect(plan().refusals).toEqual([]);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
-      words: 'bring-up node02 is still running',
+      message: 'bring-up node02 is still running',
     });
     poller.units = all(UP);
     poller.down = [];

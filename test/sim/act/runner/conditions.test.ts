@@ -1,6 +1,6 @@
 /** Tests restarts of units whose conditions are not met: systemd stops them, skips the start and reports success. */
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { type Bench, bench } from './bench.ts';
@@ -26,7 +26,7 @@ describe('the plan of a restart that systemd would only half do', () => {
   it('counts as a stop, which needs a typed name', async () => {
     const tools = await bench();
     const before = tools.planOf(restart('chainfire'));
-    expect(before).not.toHaveProperty('typed');
+    expect(before).not.toHaveProperty('confirmationText');
     findUnmet(tools, 'chainfire.service');
     const plan = tools.planOf(restart('chainfire'));
     expect(plan).toMatchObject({
@@ -37,10 +37,10 @@ describe('the plan of a restart that systemd would only half do', () => {
       { service: 'chainfire', during: 2, after: 2 },
       { service: 'flaredb', during: 2, after: 2 },
     ]);
-    expect(changedSince(before, plan, 0)).toEqual([
+    expect(objectionsSinceConfirmation(before, plan, 0)).toEqual([
       `systemd would stop chainfire and not start it again: ${CONDITION} is not met: check the plan again`,
     ]);
-    expect(changedSince(plan, plan, 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(plan, plan, 0)).toEqual([]);
   });
 
   it('does not count first-boot steps that restart along: their condition says that their work is done', async () => {
@@ -54,7 +54,7 @@ describe('a restart whose start is skipped', () => {
   it('is refused when the condition has failed since the question', async () => {
     const asked: string[] = [];
     const tools: Bench = await bench({
-      askObstacles: async ({ unit }) => {
+      readObstacles: async ({ unit }) => {
         asked.push(unit);
         findUnmet(tools, 'fiberlb.service');
       },
@@ -62,7 +62,7 @@ describe('a restart whose start is skipped', () => {
     const { runner, plan, server } = tools;
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
-      words: expect.stringContaining('stop fiberlb and not start it again') as unknown,
+      message: expect.stringContaining('stop fiberlb and not start it again') as unknown,
     });
     expect(asked).toEqual(['fiberlb.service']);
     expect(server.commands()).toEqual([]);
@@ -84,7 +84,7 @@ describe('a restart whose start is skipped', () => {
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'failed',
-      words: expect.stringContaining(why),
+      message: expect.stringContaining(why),
     });
   });
 
@@ -97,6 +97,6 @@ describe('a restart whose start is skipped', () => {
       poller.units = { 'fiberlb.service': SKIPPED };
       reply(0);
     });
-    expect((await runner.execute(planOf(restart('fiberlb')))).words).toContain(CONDITION);
+    expect((await runner.execute(planOf(restart('fiberlb')))).message).toContain(CONDITION);
   });
 });

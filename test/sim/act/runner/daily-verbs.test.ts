@@ -56,15 +56,15 @@ it.each<[Verb, string, Facts, string]>([
   );
   expect(action).toMatchObject({
     outcome,
-    words: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
+    message: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
   });
-  expect(action.words).not.toContain('ssh connection');
+  expect(action.message).not.toContain('ssh connection');
   expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
 });
 
 it('takes a soft reboot, which keeps the boot id, for a new boot', async () => {
   const { server, runner, planOf, world } = await bench();
-  const own = {
+  const customCommand = {
     name: 'soft',
     services: [],
     run: ['x'],
@@ -73,7 +73,7 @@ it('takes a soft reboot, which keeps the boot id, for a new boot', async () => {
     reboots: true,
     timeoutMs: 5000,
   };
-  const plan = planOf({ verb: 'run', own, target: { kind: 'node', node: 'node02' } });
+  const plan = planOf({ verb: 'run', customCommand, target: { kind: 'node', node: 'node02' } });
   server.handle((_command, reply) => reply(0));
   expect(await runner.execute(plan)).toMatchObject({ outcome: 'timeout' });
   server.handle((_command, reply) => {

@@ -1,7 +1,7 @@
 /** Tests that a reload or a rerun succeeds only on evidence of its effect. The texts are those of the real programs. */
 import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
-import type { Inspection } from '../../../../src/observe/systemd/inspect.ts';
+import type { Inspection } from '../../../../src/observe/processes/inspect.ts';
 import { openSimulated, simulate } from '../../harness/simulated.ts';
 import { sayYes, untilUnit } from '../helpers.ts';
 import { bench } from './bench.ts';
@@ -128,7 +128,7 @@ it.each(['_SYSTEMD_INVOCATION_ID', 'OTHER'])(
     await screen.press('F');
     await sayYes(screen);
     await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
-    expect(audit().at(-1)?.words).toMatch(/node03: exited with 0, but its last log line is an error/u);
+    expect(audit().at(-1)?.message).toMatch(/node03: exited with 0, but its last log line is an error/u);
   },
 );
 
@@ -147,5 +147,5 @@ it.each([
     reply(0);
   });
   const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
-  expect(await runner.execute(plan)).toMatchObject({ outcome, words: expect.stringMatching(words) });
+  expect(await runner.execute(plan)).toMatchObject({ outcome, message: expect.stringMatching(words) });
 });

@@ -55,7 +55,7 @@ describe('a rerun that works', () => {
         commands: [RESET.split(' '), RESTART.split(' ')],
         commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${RESTART}`],
       },
-      { phase: 'outcome', id: action.id, outcome: 'succeeded', words: action.words, exitCode: 0 },
+      { phase: 'outcome', id: action.id, outcome: 'succeeded', message: action.message, exitCode: 0 },
     ]);
   });
 
@@ -90,7 +90,7 @@ describe('a rerun that works', () => {
     expect(plan.leavesStopped).toEqual([STEP]);
     expect(await runner.execute(plan)).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringContaining('flaredb-cluster-join'),
+      message: expect.stringContaining('flaredb-cluster-join'),
     });
   });
 
@@ -138,7 +138,7 @@ describe('a rerun that fails', () => {
     });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'failed',
-      words: expect.stringMatching(words),
+      message: expect.stringMatching(words),
     });
     expect(audited().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
   });
@@ -171,7 +171,7 @@ describe('a rerun that fails', () => {
         world.observe([{ kind: 'log', node: 'node02', lines, dropped: 0 }], Date.now());
       });
     });
-    expect((await runner.execute(planOf(rerun))).words).toMatch(/exit 1.*: join refused$/u);
+    expect((await runner.execute(planOf(rerun))).message).toMatch(/exit 1.*: join refused$/u);
   });
 
   it('times out when no new run starts', async () => {
@@ -189,7 +189,7 @@ describe('a rerun that loses its connection', () => {
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       // The rerun cannot cause a later run, so the outcome is failed, not unknown.
       outcome: 'failed',
-      words: expect.stringMatching(/; restart was not sent$/u),
+      message: expect.stringMatching(/; restart was not sent$/u),
     });
     expect(server.commands()).toEqual([RESET]);
   });
@@ -226,6 +226,6 @@ it('stops watching a rerun that is cancelled, and says that systemd continues', 
   for (const action of runner.running()) runner.cancel(action.id);
   expect(await running).toMatchObject({
     outcome: 'cancelled',
-    words: expect.stringContaining('systemd continues'),
+    message: expect.stringContaining('systemd continues'),
   });
 });

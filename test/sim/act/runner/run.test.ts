@@ -40,7 +40,7 @@ describe('a restart that works', () => {
         unit: 'fiberlb.service',
         user: { name: 'tester' },
       },
-      { phase: 'outcome', id: action.id, outcome: 'succeeded', words: action.words, exitCode: 0 },
+      { phase: 'outcome', id: action.id, outcome: 'succeeded', message: action.message, exitCode: 0 },
     ]);
     expect([...new Set(actions.map((one) => one.phase))]).toEqual(['audit', 'running', 'watching', 'done']);
     expect(runner.running()).toEqual([]);
@@ -76,9 +76,9 @@ it('succeeds for one of two leaders, and reports that there are still two', asyn
   const action = await runner.execute(plan('chainfire@node02'));
   expect(action).toMatchObject({
     outcome: 'succeeded',
-    words: expect.stringMatching(pattern`^${RECOVERED_IN} .*; ${TWO_LEADERS} still: node01, node02$`),
+    message: expect.stringMatching(pattern`^${RECOVERED_IN} .*; ${TWO_LEADERS} still: node01, node02$`),
   });
-  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', words: action.words });
+  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', message: action.message });
 });
 
 it('uses only the health check when there is no systemd data', async () => {
@@ -109,7 +109,7 @@ describe('a restart without a recovery', () => {
       reply(0);
     });
     const action = await runner.execute(plan());
-    expect(action).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('refused') });
+    expect(action).toMatchObject({ outcome: 'not-healthy', message: expect.stringContaining('refused') });
     expect(audited().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
   });
 
@@ -152,7 +152,7 @@ describe('a command that fails', () => {
     server.refuseSessions();
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'failed',
-      words: 'nothing was sent: session refused',
+      message: 'nothing was sent: session refused',
     });
   });
 
@@ -162,7 +162,7 @@ describe('a command that fails', () => {
     const action = await runner.execute(plan());
     expect(action).toMatchObject({
       outcome: 'failed',
-      words: expect.stringContaining('allow it in sudoers'),
+      message: expect.stringContaining('allow it in sudoers'),
     });
     expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
   });
@@ -177,7 +177,7 @@ describe('a restart whose command does not return', () => {
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringContaining('although the ssh connection was lost'),
+      message: expect.stringContaining('although the ssh connection was lost'),
     });
   });
 
@@ -213,7 +213,7 @@ describe('a confirmed action', () => {
     expect(action).toMatchObject({
       phase: 'done',
       outcome: 'refused',
-      words: expect.stringContaining('read-only'),
+      message: expect.stringContaining('read-only'),
     });
     expect(actions).toEqual([action]);
     expect(server.commands()).toEqual([]);
@@ -223,10 +223,10 @@ describe('a confirmed action', () => {
   it('is refused when the guard objects by now', async () => {
     const { server, runner, plan, world, audited } = await bench();
     const confirmed = plan();
-    world.link(Date.now(), 'node02', { state: 'none' });
+    world.connection(Date.now(), 'node02', { state: 'none' });
     expect(await runner.execute(confirmed)).toMatchObject({
       outcome: 'refused',
-      words: 'there is no ssh connection to node02 yet',
+      message: 'there is no ssh connection to node02 yet',
     });
     expect(server.commands()).toEqual([]);
     expect(audited()).toEqual([]);
@@ -235,12 +235,12 @@ describe('a confirmed action', () => {
   it('is refused when it would now break a quorum that it did not break when confirmed', async () => {
     const { server, runner, plan, poller, world } = await bench();
     const confirmed = plan('chainfire@node02');
-    expect(confirmed.typed).toBeUndefined();
+    expect(confirmed.confirmationText).toBeUndefined();
     poller.down = ['chainfire@node03'];
     await waitFor(() => expect(world.cluster().services.get('chainfire')?.quorum?.votes).toBe(2));
     expect(await runner.execute(confirmed)).toMatchObject({
       outcome: 'refused',
-      words: expect.stringContaining('break a quorum now'),
+      message: expect.stringContaining('break a quorum now'),
     });
     expect(server.commands()).toEqual([]);
   });
@@ -248,7 +248,7 @@ describe('a confirmed action', () => {
   it('is allowed on older poll data when this host is too busy to poll more often', async () => {
     const { server, runner, plan, poller, world } = await bench();
     poller.on = false;
-    world.judgeBy({ ...options, lag: { slackMs: 60_000, stretch: 3, isOwnWork: false } });
+    world.judgeBy({ ...options, lag: { slackMs: 60_000, stretch: 3, isCpuBound: false } });
     world.observe([], Date.now() + 10 * options.intervalMs);
     const confirmed = plan('chainfire@node02');
     expect(confirmed).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2 }, {}] });
@@ -264,12 +264,12 @@ describe('a confirmed action', () => {
       verb: 'stop',
       target: { kind: 'instance', service: 'chainfire', node: 'node02' },
     });
-    expect(confirmed).toMatchObject({ typed: 'chainfire', risk: { kind: 'stays-down' } });
+    expect(confirmed).toMatchObject({ confirmationText: 'chainfire', risk: { kind: 'stays-down' } });
     poller.down = ['chainfire@node03'];
     await waitFor(() => expect(world.cluster().services.get('chainfire')?.quorum?.votes).toBe(2));
     expect(await runner.execute(confirmed)).toMatchObject({
       outcome: 'refused',
-      words: expect.stringContaining('break a quorum now'),
+      message: expect.stringContaining('break a quorum now'),
     });
     expect(server.commands()).toEqual([]);
   });
@@ -285,7 +285,7 @@ describe('a confirmed action', () => {
     const less = { ...shown, risk: { kind: 'capability', titles: ['something else'] } } as const;
     expect(await runner.execute(less)).toMatchObject({
       outcome: 'refused',
-      words: expect.stringMatching(/^it would make .* fail now: check the plan again$/u) as unknown,
+      message: expect.stringMatching(/^it would make .* fail now: check the plan again$/u) as unknown,
     });
     expect(server.commands()).toEqual([]);
   });
@@ -309,12 +309,13 @@ describe('a confirmed action', () => {
 
   it('is refused when another restart, confirmed before it began, already takes a vote', async () => {
     const { server, runner, plan } = await bench();
-    const [first, second] = [plan('chainfire@node01'), plan('chainfire@node02')];
+    const first = plan('chainfire@node01');
+    const second = plan('chainfire@node02');
     server.handle(() => {});
     const running = runner.execute(first);
     expect(await runner.execute(second)).toMatchObject({
       outcome: 'refused',
-      words: expect.stringContaining('break a quorum now'),
+      message: expect.stringContaining('break a quorum now'),
     });
     await runner.close();
     await running;
@@ -326,7 +327,7 @@ describe('a confirmed action', () => {
     const { server, runner, plan } = await bench({ auditFile: '/dev/full' });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
-      words: expect.stringMatching(/^nothing ran: .*no space left on device.*free space/u),
+      message: expect.stringMatching(/^nothing ran: .*no space left on device.*free space/u),
     });
     expect(server.commands()).toEqual([]);
   });
@@ -343,7 +344,7 @@ describe('a confirmed action', () => {
     expect(runner.running()).toMatchObject([{ phase: 'running', plan: { target: { service: 'fiberlb' } } }]);
     expect(await runner.execute(plan('novanet@node02'))).toMatchObject({
       outcome: 'refused',
-      words: 'restart fiberlb@node02 is still running',
+      message: 'restart fiberlb@node02 is still running',
     });
     release();
     expect(await first).toMatchObject({ outcome: 'succeeded' });
@@ -362,7 +363,7 @@ describe('an action that follows a watched one', () => {
     await waitFor(() => expect(runner.running()).toHaveLength(2));
     expect(runner.running()[1]).toMatchObject({
       phase: 'waiting',
-      words: 'waits until restart fiberlb@node02 ends',
+      message: 'waits until restart fiberlb@node02 ends',
     });
     return { ...tools, first, second };
   };
@@ -392,7 +393,7 @@ describe('an action that follows a watched one', () => {
   it('can be cancelled: it is not sent, not audited and not reported as still running', async () => {
     const { server, runner, audited, first, second } = await watched();
     runner.cancel(runner.running()[1]?.id ?? '');
-    expect(await second).toMatchObject({ outcome: 'cancelled', words: 'cancelled: nothing was sent' });
+    expect(await second).toMatchObject({ outcome: 'cancelled', message: 'cancelled: nothing was sent' });
     const third = runner.execute((await second).plan);
     const unseen = await runner.close();
     expect(unseen).toEqual([await first]);
@@ -417,7 +418,7 @@ describe('an action that follows a watched one', () => {
     poller.invocation = 'after';
     poller.down = [];
     await first;
-    expect(await second).toMatchObject({ outcome: 'refused', words: expect.stringContaining(words) });
+    expect(await second).toMatchObject({ outcome: 'refused', message: expect.stringContaining(words) });
     expect(server.commands()).toEqual(RESTART);
     expect(audited()).toHaveLength(2);
   });
@@ -470,7 +471,7 @@ describe('cancelling an action', () => {
     for (const action of runner.running()) runner.cancel(action.id);
     expect(await running).toMatchObject({
       outcome: 'cancelled',
-      words: expect.stringContaining('systemd continues'),
+      message: expect.stringContaining('systemd continues'),
     });
     expect(audited().at(-1)).toMatchObject({ outcome: 'cancelled' });
   });
@@ -505,7 +506,7 @@ it('reports in the outcome text that the outcome could not be audited', async ()
   });
   expect(await runner.execute(plan())).toMatchObject({
     outcome: 'succeeded',
-    words: expect.stringMatching(
+    message: expect.stringMatching(
       pattern`^${RECOVERED_IN} .*\(not in the audit: .*illegal operation on a directory`,
     ),
   });

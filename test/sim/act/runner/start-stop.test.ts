@@ -33,12 +33,12 @@ describe('a stop', () => {
     });
     const action = await runner.execute(planOf(on('stop', 'iam')));
     expect(action.outcome).toBe('succeeded');
-    expect(action.words).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
-    expect(actions.map(({ words }) => words)).toContainEqual(expect.stringContaining('stop-sigterm'));
+    expect(action.message).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
+    expect(actions.map(({ message }) => message)).toContainEqual(expect.stringContaining('stop-sigterm'));
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${IAM}`]);
     expect(audited()).toMatchObject([
       { phase: 'intent', verb: 'stop', target: 'iam@node02', unit: IAM, units: [IAM] },
-      { phase: 'outcome', outcome: 'succeeded', units: [IAM], words: action.words, exitCode: 0 },
+      { phase: 'outcome', outcome: 'succeeded', units: [IAM], message: action.message, exitCode: 0 },
     ]);
   });
 
@@ -53,7 +53,7 @@ describe('a stop', () => {
     });
     expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
       outcome,
-      words: expect.stringMatching(words),
+      message: expect.stringMatching(words),
     });
   });
 
@@ -95,10 +95,10 @@ describe('a stop', () => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
       });
     });
-    expect(world.cluster().nodes.get(node)?.link.state).toBe('up');
+    expect(world.cluster().nodes.get(node)?.connection.state).toBe('up');
     expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringMatching(/^stopped in/),
+      message: expect.stringMatching(/^stopped in/),
     });
   });
 
@@ -123,14 +123,14 @@ describe('a stop', () => {
     });
     const action = await runner.execute(planOf(whole('stop')));
     expect(action).toMatchObject({ outcome: 'succeeded' });
-    expect(action.words).toMatch(/; 3 steps stopped with it$/);
+    expect(action.message).toMatch(/; 3 steps stopped with it$/);
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${services.join(' ')}`]);
   });
 
   it('is refused when it would stop more units than the plan showed', async () => {
     const { server, runner, planOf, poller, world } = await bench({ units: { [IAM]: DEAD, [SETUP]: DEAD } });
     const plan = planOf(on('stop', 'flaredb'));
-    expect(plan.takesAlong).not.toContain(IAM);
+    expect(plan.propagatesTo).not.toContain(IAM);
     poller.units = {};
     await waitFor(() => {
       const units = world.facts().units.get(node)?.units;
@@ -138,7 +138,7 @@ describe('a stop', () => {
     });
     expect(await runner.execute(plan)).toMatchObject({
       outcome: 'refused',
-      words: expect.stringContaining(
+      message: expect.stringContaining(
         'it would stop iam and iam-initial-setup as well now: check the plan again',
       ),
     });
@@ -190,7 +190,7 @@ describe('a start', () => {
     );
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'failed',
-      words: `exit 1: Job for ${IAM} failed because start of the service was attempted too often. – systemctl reset-failed ${IAM} first, which docs/rights.md allows`,
+      message: `exit 1: Job for ${IAM} failed because start of the service was attempted too often. – systemctl reset-failed ${IAM} first, which docs/rights.md allows`,
     });
     expect(server.commands()).toEqual([RESET, START]);
   });
@@ -208,7 +208,7 @@ describe('a start', () => {
     });
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringMatching(/iam and flaredb.*iam-initial-setup$/),
+      message: expect.stringMatching(/iam and flaredb.*iam-initial-setup$/),
     });
   });
 
@@ -221,7 +221,7 @@ describe('a start', () => {
     const step = { kind: 'step', step: 'iam-initial-setup', node } as const;
     expect(await runner.execute(planOf({ verb: 'start', target: step }))).toMatchObject({
       outcome: 'succeeded',
-      words: expect.stringMatching(/^done in .*, exit 0/),
+      message: expect.stringMatching(/^done in .*, exit 0/),
     });
   });
 
@@ -236,7 +236,7 @@ describe('a start', () => {
     });
     expect(await runner.execute(planOf(whole('start')))).toMatchObject({
       outcome: 'failed',
-      words: expect.stringMatching(/^novanet: .*exit 3/u),
+      message: expect.stringMatching(/^novanet: .*exit 3/u),
     });
     expect(server.commands()).toEqual([
       `sudo -n systemctl reset-failed -- ${IAM} novanet.service`,
@@ -257,7 +257,7 @@ describe('a start', () => {
     server.handle((_command, reply) => reply(code, '', stderr));
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'failed',
-      words: expect.stringMatching(words),
+      message: expect.stringMatching(words),
     });
   });
 });

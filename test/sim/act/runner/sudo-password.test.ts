@@ -18,7 +18,7 @@ const asking = async (...answers: (string | undefined)[]) => {
     questions.push(question);
     return answers.shift();
   });
-  const tools = await bench({ password, sudoAsks: true });
+  const tools = await bench({ password, sudoNeedsPassword: true });
   tools.handleAll((command, reply, input) => {
     if (input !== 'secret\n') return reply(1, '', WRONG);
     if (command.includes(' restart ')) tools.poller.invocation = `after ${tools.server.commands().length}`;
@@ -48,7 +48,7 @@ it('tries a wrong password once, sends nothing else, and asks again at the next 
   const { runner, planOf, server, audited, questions } = await asking('guess', 'secret');
   expect(await runner.execute(planOf(restart))).toMatchObject({
     outcome: 'refused',
-    words: 'sudo on node02 refused the password; nothing was sent',
+    message: 'sudo on node02 refused the password; nothing was sent',
   });
   expect(server.commands()).toEqual([`${LEAD} -v`]);
   expect(audited()).toEqual([]);
@@ -61,7 +61,7 @@ it('sends nothing when the operator gives no password', async () => {
   for (let times = 0; times < 2; times += 1) {
     expect(await runner.execute(planOf(restart))).toMatchObject({
       outcome: 'refused',
-      words: 'no password for sudo was given; nothing was sent',
+      message: 'no password for sudo was given; nothing was sent',
     });
   }
   expect(server.commands()).toEqual([]);

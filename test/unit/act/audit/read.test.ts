@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isWanted, readAudit } from '../../../../src/act/audit/read.ts';
+import { matchesAuditFilter, readAudit } from '../../../../src/act/audit/read.ts';
 
 const common = {
   v: 1,
@@ -25,26 +25,28 @@ const outcome = (id: string, ts: string, more: object = {}): string =>
     id,
     ts,
     outcome: 'succeeded',
-    words: 'recovered in 6 s',
+    message: 'recovered in 6 s',
     ...more,
   });
-const [T1, T2, T3] = ['2026-11-23T09:00:00.000Z', '2026-11-23T09:00:06.000Z', '2026-11-23T09:05:00.000Z'];
+const T1 = '2026-11-23T09:00:00.000Z';
+const T2 = '2026-11-23T09:00:06.000Z';
+const T3 = '2026-11-23T09:05:00.000Z';
 
 describe('the audit reader', () => {
   it('recognises an action that was no longer watched', () => {
     const left = (line: string): boolean | undefined => readAudit([line]).entries[0]?.end?.left;
-    expect(left(outcome('a', T1, { outcome: 'cancelled', words: 'left', left: true }))).toBe(true);
-    expect(left(outcome('a', T1, { outcome: 'cancelled', words: 'nothing was sent' }))).toBe(false);
+    expect(left(outcome('a', T1, { outcome: 'cancelled', message: 'left', left: true }))).toBe(true);
+    expect(left(outcome('a', T1, { outcome: 'cancelled', message: 'nothing was sent' }))).toBe(false);
     expect(left(outcome('a', T1))).toBe(false);
   });
 
   it('pairs intent and outcome, and leaves an intent without an outcome open', () => {
-    const { entries, bad } = readAudit([
+    const { entries, invalidLineCount } = readAudit([
       intent('a', T1, { reason: 'it leaks' }),
       intent('b', T2),
       outcome('a', T3, { durationMs: 300_000, exitCode: 0, runs: { 'chainfire.service': 'b2' } }),
     ]);
-    expect(bad).toBe(0);
+    expect(invalidLineCount).toBe(0);
     expect(entries).toMatchObject([
       {
         id: 'a',
@@ -78,7 +80,7 @@ describe('the audit reader', () => {
 
   it('counts invalid lines, and finds a record that follows half of another on the same line', () => {
     const torn = intent('torn', T1).slice(0, 60);
-    const { entries, bad } = readAudit([
+    const { entries, invalidLineCount } = readAudit([
       'nonsense',
       '{"id":"x"}',
       '[]',
@@ -86,7 +88,7 @@ describe('the audit reader', () => {
       `${torn}${intent('b', T2)}`,
       intent('c', T3),
     ]);
-    expect(bad).toBe(4);
+    expect(invalidLineCount).toBe(4);
     expect(entries.map(({ id }) => id)).toEqual(['b', 'c']);
   });
 
@@ -105,19 +107,19 @@ describe('the audit reader', () => {
       fc.json(),
       fc
         .dictionary(
-          fc.constantFrom('words', 'target', 'node', 'user', 'units', 'before', 'outcome'),
+          fc.constantFrom('message', 'target', 'node', 'user', 'units', 'before', 'outcome'),
           fc.jsonValue(),
         )
         .map((more) => outcome('a', T1, more)),
       fc
         .string({ unit: fc.constantFrom('\u001b', '[', '2', 'J', '\u009b', '\u202e', '\n', 'x') })
-        .map((words) => outcome('a', T1, { words, target: words, user: { name: words } })),
+        .map((message) => outcome('a', T1, { message, target: message, user: { name: message } })),
     );
     fc.assert(
       fc.property(fc.array(hostile), (lines) => {
         const { entries } = readAudit(lines);
         const all = JSON.stringify(
-          entries.map(({ before, end, ...rest }) => [rest, end?.words, [...before]]),
+          entries.map(({ before, end, ...rest }) => [rest, end?.message, [...before]]),
         );
         expect(all).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202e]|\\u00[0189]/u);
       }),
@@ -150,11 +152,11 @@ describe('the audit filter', () => {
     [{ open: true }, false],
     [{ node: 'node02', verb: 'stop' }, false],
   ])('with %j accepts the record: %s', (filter, is) => {
-    expect(isWanted(entry, filter)).toBe(is);
+    expect(matchesAuditFilter(entry, filter)).toBe(is);
   });
 
   it('treats an action without an outcome as open', () => {
-    expect(isWanted(open, { open: true })).toBe(true);
-    expect(isWanted(open, { outcome: 'succeeded' })).toBe(false);
+    expect(matchesAuditFilter(open, { open: true })).toBe(true);
+    expect(matchesAuditFilter(open, { outcome: 'succeeded' })).toBe(false);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { AuditEnd, AuditEntry } from '../../../../src/act/audit/model.ts';
-import { recentActs } from '../../../../src/act/audit/recent.ts';
+import { recentActionTexts } from '../../../../src/act/audit/recent-actions.ts';
+import type { AuditEnd, AuditEntry } from '../../../../src/act/audit/records.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
@@ -21,17 +21,17 @@ const entryOf = (changes: Partial<AuditEntry> = {}): AuditEntry => ({
   writer: LOCAL,
   commands: [],
   commandLines: [],
-  takesAlong: [],
+  propagatesTo: [],
   starts: [],
   expectedMs: 5000,
   before: new Map([[UNIT, 'before']]),
   ...changes,
 });
 
-const end = (outcome: string, words = ''): AuditEnd => ({
+const end = (outcome: string, message = ''): AuditEnd => ({
   atMs: SENT + 1000,
   outcome,
-  words,
+  message,
   left: false,
   runs: new Map(),
 });
@@ -45,7 +45,7 @@ describe('recent actions of others', () => {
   });
   const actor = { user: { name: 'root', sudoUser: 'bob' }, writer: { host: 'jump1', pid: 1 } };
   const recent = (...entries: AuditEntry[]): readonly string[] =>
-    recentActs(entries, HERE, [plan], actor, SENT + 180_000);
+    recentActionTexts(entries, HERE, [plan], actor, SENT + 180_000);
 
   it('include those on the same unit and on its node', () => {
     expect(recent(entryOf({ end: end('succeeded', 'recovered in 6 s') }))).toEqual([
@@ -71,7 +71,7 @@ describe('recent actions of others', () => {
 
   it('are at most two, the newest first', () => {
     const many = [1, 2, 3].map((minute) => entryOf({ atMs: SENT + minute * 30_000, verb: 'stop' }));
-    expect(recent(...many).map((words) => words.match(/\d+ (?:min|s) ago/u)?.[0])).toEqual([
+    expect(recent(...many).map((message) => message.match(/\d+ (?:min|s) ago/u)?.[0])).toEqual([
       '1 min ago',
       '2 min ago',
     ]);
@@ -84,12 +84,12 @@ describe('recent actions of others', () => {
       entryOf({ node: 'node03' }),
       entryOf({ atMs: SENT + 60_000 }),
     ];
-    expect(recentActs(acts, HERE, [...steps, plan], actor, SENT + 180_000)).toEqual([
+    expect(recentActionTexts(acts, HERE, [...steps, plan], actor, SENT + 180_000)).toEqual([
       'alice restarted fiberlb@node02 2 min ago: no outcome yet',
       'alice restarted fiberlb@node01 3 min ago: no outcome yet',
     ]);
     const onNode = { atMs: SENT + 30_000, text: 'carol stopped fiberlb@node01' };
-    expect(recentActs(acts, HERE, steps, actor, SENT + 180_000, [onNode])).toEqual([
+    expect(recentActionTexts(acts, HERE, steps, actor, SENT + 180_000, [onNode])).toEqual([
       'alice restarted fiberlb@node02 2 min ago: no outcome yet',
       'carol stopped fiberlb@node01',
     ]);

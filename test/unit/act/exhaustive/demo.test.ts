@@ -13,14 +13,14 @@ const planIn = (scenario: ScenarioName, seconds: number, request: PlanRequest) =
 };
 
 it('fixes the lost quorum on a plain yes', () => {
-  const { refusals, typed, leftOut, targets } = planIn('quorum-loss', 70, { verb: 'fix' });
-  expect({ refusals, typed, leftOut }).toEqual({ refusals: [], leftOut: [] });
+  const { refusals, confirmationText, leftOut, targets } = planIn('quorum-loss', 70, { verb: 'fix' });
+  expect({ refusals, typed: confirmationText, leftOut }).toEqual({ refusals: [], leftOut: [] });
   for (const node of ['node02', 'node03'])
     expect(targets).toContainEqual({ kind: 'instance', service: 'chainfire', node });
 });
 
 it('reruns the failed join on a plain yes', () => {
   const target = { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' } as const;
-  const { refusals, typed } = planIn('join-failure', 120, { verb: 'rerun', target });
-  expect({ refusals, typed }).toEqual({ refusals: [] });
+  const { refusals, confirmationText } = planIn('join-failure', 120, { verb: 'rerun', target });
+  expect({ refusals, typed: confirmationText }).toEqual({ refusals: [] });
 });

@@ -116,25 +116,27 @@ const unitsOf = (member: Member): readonly UnitFacts[] => {
 };
 
 const trafficOf = (node: string, member: Member, atMs: number): Observation => {
-  const failure = { path: '', outcome: '502', count: 90, standing: 'new' } as const;
+  const failure = { path: '', outcome: '502', count: 90, novelty: 'new' } as const;
   const requests =
     member.condition === 'failing'
       ? { failedShare: 0.6, failures: [{ ...failure, sinceMs: faultTimeOf(member), lastMs: atMs }] }
       : { failedShare: 0, failures: [] };
-  const answer = answers(member)
+  const response = answers(member)
     ? [{ unit: MEMBER_UNIT, atMs, perSecond: 5, workingPaths: [], ...requests }]
     : [];
-  return { kind: 'traffic', node, answer };
+  return { kind: 'traffic', node, response };
 };
 
 const polledOverSsh = (node: string, member: Member, atMs: number): readonly Observation[] => {
   if (member.condition === 'unreachable') {
     const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
-    return [{ kind: 'link', node, link: { state: 'failed', sinceMs: faultTimeOf(member), failure } }];
+    return [
+      { kind: 'connection', node, connection: { state: 'failed', sinceMs: faultTimeOf(member), failure } },
+    ];
   }
   const system = { bootId: 'first', systemdVersion: '257', systemState: 'running', jobs: [] };
   return [
-    { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
     {
       kind: 'units',
       node,
@@ -156,18 +158,22 @@ const readForPlan = (node: string, member: Member, atMs: number): readonly Obser
   {
     kind: 'unitSettings',
     node,
-    answer: [
+    response: [
       settings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
       settings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
       settings(TIMER, true, {}),
       settings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
     ],
   },
-  { kind: 'shutdown', node, answer: { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } },
+  {
+    kind: 'shutdown',
+    node,
+    response: { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false },
+  },
   {
     kind: 'manifest',
     node,
-    answer: { atMs, units: [{ unit: MEMBER_UNIT, invocation: 'first', parts: [] }] },
+    response: { atMs, units: [{ unit: MEMBER_UNIT, invocation: 'first', parts: [] }] },
   },
 ];
 

@@ -13,8 +13,8 @@ import { type Group, type Harm, harmOf, KINDS, type Kind, type Member, statesOf 
 import { type Opened, observed } from './observe.ts';
 import { batchesOf, type Case, casesFor, OPERATIONS } from './requests.ts';
 
-const isPlainYes = ({ refusals, typed }: RolloutPlan): boolean =>
-  refusals.length === 0 && typed === undefined;
+const isPlainYes = ({ refusals, confirmationText }: RolloutPlan): boolean =>
+  refusals.length === 0 && confirmationText === undefined;
 
 const describeMembers = (members: readonly Member[]): string =>
   members.map(({ condition, role }) => (role === 'member' ? condition : `${condition} ${role}`)).join(', ');
@@ -138,8 +138,8 @@ describe('a plain yes is enough', () => {
     ['thaw member', 'node03', 'quorum', 'healthy, healthy, frozen'],
     ['fix', 'all', 'quorum', 'healthy, failed, failed'],
   ])('for "%s" on %s of a %s group that is [%s]', (form, scope, kind, state) => {
-    const { refusals, typed, leftOut, steps } = planOf(form, scope, kind, state);
+    const { refusals, confirmationText, leftOut, steps } = planOf(form, scope, kind, state);
     const hazards = steps.flatMap(({ plan }) => plan.hazards ?? []);
-    expect({ refusals, typed, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });
+    expect({ refusals, typed: confirmationText, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });
   });
 });

@@ -1,7 +1,7 @@
 /** Lists everything that an operator can request for a group, and translates a plan into operations of the model. */
 
-import type { ActionTarget, OwnCommand, Plan, Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import type { ActionTarget, CustomCommand, Plan, Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { ALL_VERBS, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { PlanRequest, RolloutPlan } from '../../../../src/model/rollout.ts';
 import type { Batch, Operation } from './model.ts';
@@ -24,7 +24,7 @@ export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; read
     run: { named: 'restart', pulledIn: 'none' },
   };
 
-const CUSTOM: OwnCommand = {
+const CUSTOM: CustomCommand = {
   name: 'custom',
   services: [],
   run: ['upgrade-and-restart'],
@@ -40,14 +40,18 @@ const TARGETS = {
   node: (node) => ({ kind: 'node', node }),
 } satisfies Record<string, (node: string) => ActionTarget>;
 
-type Form = { readonly verb: Verb; readonly on: keyof typeof TARGETS; readonly own?: OwnCommand };
+type Form = {
+  readonly verb: Verb;
+  readonly on: keyof typeof TARGETS;
+  readonly customCommand?: CustomCommand;
+};
 
 const formsOf = (verb: Verb): readonly Form[] =>
   verb === 'run'
     ? [
-        { verb, on: 'node', own: REBOOT },
-        { verb, on: 'node', own: CUSTOM },
-        { verb, on: 'member', own: { ...CUSTOM, services: ['app'] } },
+        { verb, on: 'node', customCommand: REBOOT },
+        { verb, on: 'node', customCommand: CUSTOM },
+        { verb, on: 'member', customCommand: { ...CUSTOM, services: ['app'] } },
       ]
     : (['member', 'job', 'node'] as const)
         .filter((on) => verbs[verb].targets.includes(on === 'node' ? 'node' : 'instance'))
@@ -66,7 +70,7 @@ export type Case = {
 export const casesFor = (nodes: readonly string[]): readonly Case[] => [
   { form: 'fix', scope: 'all', request: { verb: 'fix' }, operation: 'restart' },
   ...ALL_VERBS.flatMap(formsOf).flatMap(({ on, ...action }) => {
-    const form = `${action.own?.name ?? action.verb} ${on}`;
+    const form = `${action.customCommand?.name ?? action.verb} ${on}`;
     const operation = OPERATIONS[action.verb][on === 'job' ? 'pulledIn' : 'named'];
     const all = { ...action, name: 'all', targets: nodes.map((node) => TARGETS[on](node)) };
     return [

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { regressionOf } from '../../../../src/act/outcome/regression.ts';
 import type { LogLine } from '../../../../src/model/observation.ts';
-import { socketsIn } from '../../../../src/observe/systemd/sockets.ts';
+import { socketsIn } from '../../../../src/observe/sockets/sockets.ts';
 
 const UNITS = ['lb.service'];
 

@@ -36,7 +36,7 @@ const watching = () => {
       ...systemClock,
       now: () => time.wallMs,
       monotonic: () => time.monotonicMs,
-      served: () => time.monotonicMs,
+      activeMs: () => time.monotonicMs,
     },
   };
   const goal: Goal = {
@@ -54,8 +54,8 @@ const watching = () => {
     {
       options: options as RunnerOptions,
       plan: planRestart({ cluster: world.cluster(), instance: 'fiberlb@node01', sudo: true }),
-      before: undefined,
-      lost: undefined,
+      snapshotBefore: undefined,
+      lostResult: undefined,
       sentAtMs: time.monotonicMs,
       sinceMs: time.wallMs,
       signal: abort.signal,

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { planOn, smallCluster } from './small-cluster.ts';
 
 it('has one line for each reason, and leaves a custom command to the hazards', () => {
-  const own = { ...REBOOT, name: 'upgrade', run: ['upgrade'] };
-  const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { own });
+  const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'] };
+  const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { customCommand });
   expect(safeTexts([plan])).toEqual([
     'reboot of node01: each of its watched services is checked',
     'restart of app and web on node01: a healthy instance remains on node02',

@@ -1,7 +1,7 @@
 /** Tests which changes between a confirmation and its command refuse the action. */
 
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { foreignActionsSentence, foreignActionTexts } from '../../../../src/act/plan/risk.ts';
 import type { Action, Verb } from '../../../../src/model/action.ts';
 import { underWay, unmetCondition } from './situations.ts';
@@ -32,17 +32,18 @@ describe('a confirmed action', () => {
     ['a condition has failed', 'restart', skipped(), skipped('app.service'), 'ConditionPathExists=/a'],
     ['a second condition has failed', 'restart', skipped('app.service'), skipped('app.service', 'web.service'), 'web'],
   ])('is refused if %s, but not after the reverse change', (_, verb, before, after, objection) => {
-    const [better, worse] = [planOn(smallCluster(before), verb), planOn(smallCluster(after), verb)];
-    expect(changedSince(better, worse, 0)).toEqual([expect.stringContaining(objection)]);
-    expect(changedSince(worse, worse, 0)).toEqual([]);
-    expect(changedSince(worse, better, 0)).toEqual([]);
+    const better = planOn(smallCluster(before), verb);
+const worse = planOn(smallCluster(after), verb);
+    expect(objectionsSinceConfirmation(better, worse, 0)).toEqual([expect.stringContaining(objection)]);
+    expect(objectionsSinceConfirmation(worse, worse, 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(worse, better, 0)).toEqual([]);
   });
 
   it('is not refused for a further unit that runs no process', () => {
     const settings = [settingsOf('app.service', { ConsistsOf: ['a.target'] }), settingsOf('a.target')];
     const current = planOn(smallCluster({ settings }), 'restart');
     expect(current.changes).toHaveLength(2);
-    expect(changedSince(planOn(smallCluster(), 'restart'), current, 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), current, 0)).toEqual([]);
   });
 
   it.each([
@@ -52,7 +53,7 @@ describe('a confirmed action', () => {
     const cluster = smallCluster(voters);
     const running = nodes.map((node) => underWay(planOn(cluster, 'restart', `app@${node}`)));
     const current = planOn(cluster, 'restart', 'app@node01', { running });
-    expect(changedSince(planOn(cluster, 'restart'), current, 0)).toEqual([
+    expect(objectionsSinceConfirmation(planOn(cluster, 'restart'), current, 0)).toEqual([
       `${who} restarting, and it would break a quorum now${AGAIN}`,
     ]);
   });
@@ -82,22 +83,26 @@ describe('an action of another console', () => {
   ])('for a %s, a %s of %s with %j is %s', (own, verb, target, fields, expected) => {
     const [confirmed, current] = plansBeside(spare, own, verb, target, fields);
     expect(current.refusals).toEqual([]);
-    expect(current.beside?.map(({ from }) => from)).toEqual(expected === 'ignored' ? undefined : ['alice']);
-    expect(current.typed).toBe(expected === 'an obstacle' ? 'app' : undefined);
-    expect(changedSince(confirmed, current, 0)).toHaveLength(expected === 'an obstacle' ? 1 : 0);
-    expect(changedSince(current, current, 0)).toEqual([]);
+    expect(current.concurrentActions?.map(({ from }) => from)).toEqual(
+      expected === 'ignored' ? undefined : ['alice'],
+    );
+    expect(current.confirmationText).toBe(expected === 'an obstacle' ? 'app' : undefined);
+    expect(objectionsSinceConfirmation(confirmed, current, 0)).toHaveLength(
+      expected === 'an obstacle' ? 1 : 0,
+    );
+    expect(objectionsSinceConfirmation(current, current, 0)).toEqual([]);
   });
 
   it('is named as the reason for a higher risk', () => {
-    expect(changedSince(...plansBeside(voters, 'restart', 'restart', 'app@node02'), 13_000)).toEqual([
-      `alice has been restarting app@node02 for 12 s, and this would break a quorum now${WAIT}`,
-    ]);
+    expect(
+      objectionsSinceConfirmation(...plansBeside(voters, 'restart', 'restart', 'app@node02'), 13_000),
+    ).toEqual([`alice has been restarting app@node02 for 12 s, and this would break a quorum now${WAIT}`]);
   });
 
   it('refuses an action on the same node, even if a higher risk was accepted', () => {
-    expect(changedSince(...plansBeside({ nodes: 1 }, 'restart', 'restart', 'app@node01'), 13_000)).toEqual([
-      `alice has been restarting app@node01 for 12 s${WAIT}`,
-    ]);
+    expect(
+      objectionsSinceConfirmation(...plansBeside({ nodes: 1 }, 'restart', 'restart', 'app@node01'), 13_000),
+    ).toEqual([`alice has been restarting app@node01 for 12 s${WAIT}`]);
   });
 
   it('is described once, however many steps it concerns', () => {

@@ -1,7 +1,7 @@
 /** Tests that every kind of action yields the complete list of its changes. */
 import { describe, expect, it } from 'vitest';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
@@ -48,7 +48,7 @@ describe('a systemctl command', () => {
       units: { ...units, 'app@node01': STOPPED },
       settings,
     });
-    expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], takesAlong: [] });
+    expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], propagatesTo: [] });
   });
 
   it('lists the failed unit that the boot target starts again', () => {
@@ -77,12 +77,12 @@ it.each([
   [false, ['unknown', 'restart app.service custom-command']],
   [true, ['unknown', 'node-down', 'restart app.service reboot']],
 ])('a custom command with reboots: %s is an unknown change, and needs the name', (reboots, expected) => {
-  const own = { ...REBOOT, name: 'deploy', run: ['deploy'], reboots };
-  const plan = planOn(smallCluster(), 'run', 'node01', { own });
+  const customCommand = { ...REBOOT, name: 'deploy', run: ['deploy'], reboots };
+  const plan = planOn(smallCluster(), 'run', 'node01', { customCommand });
   expect(listOf(plan)).toEqual(expected);
   expect(plan.changes[0]?.isSafe).toBe(false);
   expect(plan).toMatchObject({
-    typed: 'node01',
+    confirmationText: 'node01',
     hazards: [expect.stringContaining('deploy is a custom command')],
   });
 });
@@ -90,7 +90,7 @@ it.each([
 const CHANGED_FILE: Observation = {
   kind: 'manifest',
   node: 'node01',
-  answer: {
+  response: {
     atMs: 0,
     units: [
       {
@@ -114,7 +114,8 @@ it.each<[string, Setup, boolean]>([
 });
 
 describe('a reboot', () => {
-  const reboot = (setup: Setup): Plan => planOn(smallCluster(setup), 'run', 'node01', { own: REBOOT });
+  const reboot = (setup: Setup): Plan =>
+    planOn(smallCluster(setup), 'run', 'node01', { customCommand: REBOOT });
   const rebootWith = (facts: Partial<UnitFacts>, WantedBy: readonly string[] = []): Plan =>
     reboot({ units: { 'app@node01': facts }, settings: [settingsOf('app.service', { WantedBy })] });
 
@@ -126,9 +127,9 @@ describe('a reboot', () => {
     [{ unitFile: 'enabled-runtime' }, ['multi-user.target'], 'it is enabled only until then'],
     [{ unitFile: 'static' }, [], 'no other unit starts it'],
   ])('names a service with %j as one that may not come back', (facts, parents, why) => {
-    const { hazards, typed } = rebootWith(facts, parents);
+    const { hazards, confirmationText } = rebootWith(facts, parents);
     expect(hazards).toContain(`app on node01 may not come back after the reboot: ${why}`);
-    expect(typed).toBe('node01');
+    expect(confirmationText).toBe('node01');
   });
 
   it.each<[Partial<UnitFacts>, string[]]>([
@@ -139,7 +140,7 @@ describe('a reboot', () => {
   ])('needs a plain yes for a redundant service with %j that %j pull in', (facts, parents) => {
     const plan = rebootWith(facts, parents);
     expect(listOf(plan)).toEqual(['node-down', 'restart app.service reboot']);
-    expect(plan.typed).toBeUndefined();
+    expect(plan.confirmationText).toBeUndefined();
   });
 
   it('does not rely on a job to start a disabled service', () => {
@@ -196,7 +197,7 @@ describe('a reboot', () => {
 
   it('is not refused for a unit that refuses a manual stop', () => {
     const settings = [settingsOf('app.service', { RefuseManualStop: ['yes'], FailureAction: ['reboot'] })];
-    const { refusals, typed } = reboot({ settings });
-    expect({ refusals, typed }).toEqual({ refusals: [] });
+    const { refusals, confirmationText } = reboot({ settings });
+    expect({ refusals, typed: confirmationText }).toEqual({ refusals: [] });
   });
 });

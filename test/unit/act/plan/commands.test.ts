@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { withUnits } from '../../../../src/act/plan/steps.ts';
 import type { Plan } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { unmetCondition } from './situations.ts';
 import { FAILED, planOn, STOPPED, smallCluster } from './small-cluster.ts';
 
@@ -11,18 +11,18 @@ const commandOf = ({ commands }: Plan) => commands.at(-1)?.join(' ');
 
 it('uses sudo for a reboot, but does not add it to a custom command', () => {
   const cluster = smallCluster({ services: { app: {}, web: {}, db: {} } });
-  const own = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app', 'db'] };
-  const custom = planOn(cluster, 'run', 'app@node01', { own, sudo: true, sudoAsks: true });
-  expect(custom).toMatchObject({ own, units: ['app.service', 'db.service'], leftDown: [] });
+  const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app', 'db'] };
+  const custom = planOn(cluster, 'run', 'app@node01', { customCommand, sudo: true, sudoNeedsPassword: true });
+  expect(custom).toMatchObject({ customCommand, units: ['app.service', 'db.service'], leftDown: [] });
   expect(custom.commandLines).toEqual([expect.stringContaining('flush')]);
   expect(custom.commandLines[0]).not.toContain('sudo');
-  expect(commandOf(planOn(cluster, 'run', 'node01', { own: REBOOT, sudo: true }))).toMatch(
+  expect(commandOf(planOn(cluster, 'run', 'node01', { customCommand: REBOOT, sudo: true }))).toMatch(
     /^sudo -n systemctl .*reboot/u,
   );
 });
 
 it('shows a command line with a terminal if sudo asks for a password', () => {
-  const plan = planOn(smallCluster(), 'stop', 'app@node01', { sudo: true, sudoAsks: true });
+  const plan = planOn(smallCluster(), 'stop', 'app@node01', { sudo: true, sudoNeedsPassword: true });
   expect(plan.commandLines).toEqual(['ssh -t node01 -- sudo systemctl stop -- app.service']);
 });
 
@@ -76,5 +76,5 @@ it('neither restarts a dependant that waits for its socket, nor reports it as st
     services: { app: {}, web: { requires: ['app.service'] } },
     units: { 'web@node01': { ...STOPPED, triggers: [{ unit: 'web.socket' }] } },
   });
-  expect(planOn(cluster, 'restart')).toMatchObject({ takesAlong: [], leavesStopped: [] });
+  expect(planOn(cluster, 'restart')).toMatchObject({ propagatesTo: [], leavesStopped: [] });
 });

@@ -19,7 +19,7 @@ it.each<[string, Partial<RolloutPlan>, boolean, boolean]>([
   ['all steps at once', { gated: false }, false, false],
   ['another target', secondStep({ target: { kind: 'node', node: 'node09' } }), false, false],
   ['another command', secondStep({ commands: [[...COMMAND, 'iam.service']] }), false, false],
-  ['a name to type', { typed: 'other' }, false, true],
+  ['a name to type', { confirmationText: 'other' }, false, true],
   ['a further unit', secondStep({ starts: ['iam.service'] }), false, true],
   ['a hazard', secondStep({ hazards: ['data may be lost'] }), false, true],
   ['a risk', secondStep({ risk: { kind: 'quorum' } }), false, true],

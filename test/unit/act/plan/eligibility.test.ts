@@ -1,6 +1,6 @@
 /** Tests which verbs apply to a unit in each of its states. */
 import { expect, it } from 'vitest';
-import { eligibility, FITS, isOffered } from '../../../../src/act/plan/eligibility.ts';
+import { eligibility, isOffered, REQUIRED_STATES } from '../../../../src/act/plan/eligibility.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { unit } from '../../diagnose/world.ts';
@@ -65,10 +65,9 @@ it('a unit without data is offered only a restart and a stop', () => {
 });
 
 it('a daemon-reload is offered unless systemd cannot show the unit', () => {
-  expect(['loaded', 'unreadable'].map((load) => FITS.known.has(unit('web', { load })))).toEqual([
-    true,
-    false,
-  ]);
+  expect(
+    ['loaded', 'unreadable'].map((load) => REQUIRED_STATES.known.matches(unit('web', { load }))),
+  ).toEqual([true, false]);
 });
 
 it.each<[Verb, State]>([

@@ -1,7 +1,7 @@
 /** Tests which steps the fix offers, and what it leaves to the operator. */
 
 import { expect, it } from 'vitest';
-import { causesLeft, hasProvedStep, whyUnproved } from '../../../../src/act/plan/fix-steps.ts';
+import { causesRemainingAfter, hasProvedStep, whyUnproved } from '../../../../src/act/plan/fix-steps.ts';
 import { fixActions, planRequest } from '../../../../src/act/rollout/fix.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
@@ -25,7 +25,7 @@ it.each<[string, Setup, unknown, string[]]>([
   const cluster = smallCluster({ services, ...setup });
   const fix = planRequest({ verb: 'fix', cluster, sudo: false });
   expect(hasProvedStep(cluster)).toEqual(offer);
-  expect(causesLeft(cluster, fix).flatMap(({ subjects }) => subjects.map(subjectName))).toEqual(left);
+  expect(causesRemainingAfter(cluster, fix).flatMap(({ subjects }) => subjects.map(subjectName))).toEqual(left);
   expect(fix.leftOut.map(({ target }) => subjectName(target))).toEqual(left);
 });
 
@@ -33,8 +33,8 @@ it('keeps a cause that the fix repairs on only some of its nodes', () => {
   const units = { 'app@node01': FAILED, 'app@node02': FAILED };
   const cluster = smallCluster({ units, nodes: 3 });
   const fix = planRequest({ verb: 'fix', cluster, sudo: false });
-  expect(causesLeft(cluster, fix)).toEqual([]);
-  expect(causesLeft(cluster, { ...fix, steps: fix.steps.slice(1) })).toHaveLength(1);
+  expect(causesRemainingAfter(cluster, fix)).toEqual([]);
+  expect(causesRemainingAfter(cluster, { ...fix, steps: fix.steps.slice(1) })).toHaveLength(1);
 });
 
 it.each([

@@ -20,11 +20,11 @@ const refusals = (
     verb: 'restart',
     target: { kind: 'instance', service, node },
     topology,
-    known: inventory.nodes.find(({ name }) => name === node),
+    clusterNode: inventory.nodes.find(({ name }) => name === node),
     cluster: world.cluster(),
     units: [unit],
     snapshot,
-    takesAlong: [],
+    propagatesTo: [],
     leavesStopped: [],
     starts: [],
     leftDown: [],
@@ -45,7 +45,7 @@ const jobOn = (world: World, phase: Action['phase'], hasReturned = phase === 'wa
   }),
   phase,
   startedAtMs: NOW,
-  words: '',
+  message: '',
 });
 
 describe('the guard', () => {
@@ -81,16 +81,16 @@ describe('the guard', () => {
   it('refuses an action without an ssh connection, with the reason and a remedy', () => {
     const world = createWorld(inventoryOf(3), NOW);
     expect(refusals(world)).toEqual(['there is no ssh connection to node02 yet']);
-    world.link(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
+    world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
     expect(refusals(world)).toEqual(['ssh to node02 is still connecting']);
     const failure = {
       kind: 'auth',
       detail: 'Permission denied (publickey).',
       remedy: 'check the key',
     } as const;
-    world.link(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
+    world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
     expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
-    world.link(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    world.connection(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
     expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
     const noSsh: Inventory = {
       cluster: 'test',
@@ -126,7 +126,7 @@ describe('the guard', () => {
     expect(world.cluster().nodes.get('node02')?.reachable).toBe(false);
     expect(refusals(world)).toEqual([]);
     const failure = { kind: 'timeout', detail: 'timed out', remedy: 'check the network' } as const;
-    world.link(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    world.connection(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
     expect(refusals(world)).toEqual([
       'node02 is unreachable',
       'no ssh to node02: timed out – check the network',

@@ -72,7 +72,7 @@ describe('a restart with a changed file', () => {
   const changed: Observation = {
     kind: 'manifest',
     node: 'node01',
-    answer: { atMs: 0, units: [files('web.service'), files('app.service', true)] },
+    response: { atMs: 0, units: [files('web.service'), files('app.service', true)] },
   };
   const withPart = (unit: string) => [settingsOf('app.service', { ConsistsOf: [unit] }), settingsOf(unit)];
 

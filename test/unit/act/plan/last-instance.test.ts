@@ -1,11 +1,11 @@
 /** Plans actions on the last working instance of a service, and on units that systemd would refuse. */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { riskWords } from '../../../../src/act/plan/risk.ts';
+import { riskTexts } from '../../../../src/act/plan/risk.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
 import { judged, looked, nodeName, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
 
@@ -26,7 +26,9 @@ const cluster = (...nodes: readonly Changes[]): World =>
   nodes.reduce(
     (world, changes, index) => {
       const node = nodeName(index + 1);
-      const linked = seen(world, [{ kind: 'link', node, link: { state: 'up', sinceMs: world.nowMs } }]);
+      const linked = seen(world, [
+        { kind: 'connection', node, connection: { state: 'up', sinceMs: world.nowMs } },
+      ]);
       return looked(
         linked,
         node,
@@ -45,25 +47,28 @@ const starting = { active: 'activating', sub: 'start' };
 
 it('needs the name to interrupt a system unit that runs, but not to repair one', () => {
   for (const verb of ['stop', 'restart'] as const)
-    expect(plan(verb, 'ssh', cluster({}, {}))).toMatchObject({ typed: 'ssh', risk: { kind: 'system' } });
+    expect(plan(verb, 'ssh', cluster({}, {}))).toMatchObject({
+      confirmationText: 'ssh',
+      risk: { kind: 'system' },
+    });
   for (const verb of ['start', 'restart', 'rerun'] as const)
-    expect(plan(verb, 'ssh', cluster({ ssh: failed }, {}))).not.toHaveProperty('typed');
+    expect(plan(verb, 'ssh', cluster({ ssh: failed }, {}))).not.toHaveProperty('confirmationText');
 });
 
 describe('the last working instance', () => {
   it.each(['stop', 'restart'] as const)('needs its name for a %s, although no impact is written', (verb) => {
-    const { typed, risk } = plan(verb, 'own', cluster({}));
-    expect([typed, risk && riskWords(risk).sentence]).toEqual([
+    const { confirmationText, risk } = plan(verb, 'own', cluster({}));
+    expect([confirmationText, risk && riskTexts(risk).sentence]).toEqual([
       'own',
       'This stops the last working instance of own.',
     ]);
-    expect(plan(verb, 'own', cluster({}, { own: failed }))).toMatchObject({ typed: 'own' });
-    expect(plan(verb, 'own', cluster({}, {}))).not.toHaveProperty('typed');
+    expect(plan(verb, 'own', cluster({}, { own: failed }))).toMatchObject({ confirmationText: 'own' });
+    expect(plan(verb, 'own', cluster({}, {}))).not.toHaveProperty('confirmationText');
   });
 
   it('is the last one while the other only starts', () => {
-    expect(plan('restart', 'own', cluster({}, { own: starting }))).toMatchObject({ typed: 'own' });
-    expect(plan('restart', 'web', cluster({}, { web: starting }))).toMatchObject({ typed: 'web' });
+    expect(plan('restart', 'own', cluster({}, { own: starting }))).toMatchObject({ confirmationText: 'own' });
+    expect(plan('restart', 'web', cluster({}, { web: starting }))).toMatchObject({ confirmationText: 'web' });
   });
 
   it('needs its name even if the topology says that users can do without it', () => {
@@ -72,12 +77,12 @@ describe('the last working instance', () => {
   });
 
   it('is no reason to make a repair harder', () => {
-    expect(plan('restart', 'own', cluster({ own: failed }))).not.toHaveProperty('typed');
-    expect(plan('restart', 'own', cluster({ own: starting }))).not.toHaveProperty('typed');
+    expect(plan('restart', 'own', cluster({ own: failed }))).not.toHaveProperty('confirmationText');
+    expect(plan('restart', 'own', cluster({ own: starting }))).not.toHaveProperty('confirmationText');
     const targets = ['node01', 'node02'].map((node) => ({ kind: 'instance', service: 'own', node }) as const);
     const request = { verb: 'restart', targets, name: 'own', batch: 1 } as const;
     expect(planRollout({ ...planning(cluster({}, { own: failed })), ...request })).not.toHaveProperty(
-      'typed',
+      'confirmationText',
     );
   });
 });
@@ -109,12 +114,12 @@ describe('an action that systemd would refuse', () => {
       `Id=own.service\nLoadState=loaded\nActiveState=active\nSubState=running\nFreezerState=${state}\n`,
     );
     for (const verb of ['restart', 'stop'] as const)
-      expect(refusals(verb, 'own', { own })).toBe(
+      expect(refusals(verb, 'own', { own: own })).toBe(
         'own.service on node01: unit is frozen – systemctl thaw own.service',
       );
-    expect(judged(cluster({ own })).instances.get('own@node01')).toMatchObject({
+    expect(judged(cluster({ own: own })).instances.get('own@node01')).toMatchObject({
       verdict: 'down',
-      word: 'frozen',
+      label: 'frozen',
     });
   });
 });

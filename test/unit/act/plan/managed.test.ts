@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
@@ -16,7 +16,8 @@ const hazardsOf = (setup: Setup, verb: Verb, target?: string) =>
 describe('a unit beside a running peer', () => {
   const moves = 'Pacemaker decides where app runs: it may take this for a failure, and move it';
   const disabled = 'app is disabled on node01: it may be meant to stay down, or to run elsewhere';
-  const [armed, disarmed] = [{ unit: 'app.socket' }, { unit: 'app.path', active: 'inactive' }];
+  const armed = { unit: 'app.socket' };
+  const disarmed = { unit: 'app.path', active: 'inactive' };
 
   // biome-ignore format: one case in a line
   it.each<[Verb, Partial<UnitFacts>, string[]]>([
@@ -51,9 +52,9 @@ it('warns of a second copy if a service is disabled everywhere, and runs on one 
 });
 
 it('does not assume that a custom command starts a disabled unit', () => {
-  const own = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
+  const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
   const cluster = smallCluster({ units: { 'app@node01': { ...DISABLED, ...STOPPED } } });
-  expect(planOn(cluster, 'run', 'app@node01', { own }).hazards).toEqual([
+  expect(planOn(cluster, 'run', 'app@node01', { customCommand }).hazards).toEqual([
     expect.stringContaining('custom command'),
   ]);
 });

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { saferThan } from '../../../../src/diagnose/steps/alternatives.ts';
+import { saferActionText } from '../../../../src/diagnose/steps/alternatives.ts';
 import type { Action, Plan } from '../../../../src/model/action.ts';
 import { verbCommands, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { InstanceId, Inventory } from '../../../../src/model/inventory.ts';
-import { expectedMs } from '../../../../src/model/topology/graph.ts';
+import { expectedStartupMs } from '../../../../src/model/topology/graph.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { instanceTarget, planRestart } from '../../../helpers/plan-restart.ts';
 import { CONTROL_PLANE_FAILS, notAffected } from '../../../helpers/screen-text.ts';
@@ -24,7 +24,7 @@ describe('the plan of a restart', () => {
     world.look(NOW, 'node01', { 'chainfire.service': { active: 'deactivating', sub: 'stop-sigterm' } });
     const planned = plan(world, 'chainfire@node02');
     expect(planned.quorum[0]).toMatchObject({ now: 3, during: 1, breaks: true, away: ['node01'] });
-    expect(planned).toMatchObject({ risk: { kind: 'quorum' }, typed: 'chainfire' });
+    expect(planned).toMatchObject({ risk: { kind: 'quorum' }, confirmationText: 'chainfire' });
     expect(plan(world, 'fiberlb@node02')).not.toHaveProperty('risk');
   });
 
@@ -52,7 +52,7 @@ describe('the plan of a restart', () => {
         'ssh node02 -- sudo -n systemctl reset-failed -- fiberlb.service',
         'ssh node02 -- sudo -n systemctl restart -- fiberlb.service',
       ],
-      takesAlong: [],
+      propagatesTo: [],
       leavesStopped: [],
       starts: [],
       pending: [],
@@ -74,7 +74,7 @@ describe('the plan of a restart', () => {
     expect(plan(world, 'chainfire@node04')).toMatchObject({
       quorum: [{ ...votes, during: 2, after: 2, breaks: false }, { service: 'flaredb' }],
     });
-    expect(plan(world, 'chainfire@node04')).not.toHaveProperty('typed');
+    expect(plan(world, 'chainfire@node04')).not.toHaveProperty('confirmationText');
     expect(plan(world, 'chainfire@node05')).toMatchObject({
       quorum: [{ ...votes, during: 2, after: 2 }, { service: 'flaredb' }],
     });
@@ -84,17 +84,17 @@ describe('the plan of a restart', () => {
     expect(plan(world, 'chainfire@node02')).toMatchObject({
       quorum: [{ ...votes, during: 1, breaks: true }, { service: 'flaredb' }],
       risk: { kind: 'quorum' },
-      typed: 'chainfire',
+      confirmationText: 'chainfire',
     });
     // The learner that is down would not bring back a vote.
-    expect(saferThan(plan(world, 'chainfire@node02'), world.cluster())).toMatch(
+    expect(saferActionText(plan(world, 'chainfire@node02'), world.cluster())).toMatch(
       /^restart chainfire on node03/u,
     );
   });
 
   it('includes the units that require it, and adds up the expected start times', () => {
     const planned = plan(healthyWorld(inventoryOf(3), NOW), 'chainfire@node02');
-    expect(planned.takesAlong).toEqual([
+    expect(planned.propagatesTo).toEqual([
       'flaredb.service',
       'chainfire-cluster-join.service',
       'iam.service',
@@ -107,7 +107,7 @@ describe('the plan of a restart', () => {
       { service: 'flaredb', expected: 3, needed: 2, now: 3, during: 2, after: 3, breaks: false },
     ]);
     expect(planned.users).toEqual([]);
-    expect(planned).not.toHaveProperty('typed');
+    expect(planned).not.toHaveProperty('confirmationText');
   });
 
   it('lists stopped dependents as staying stopped, because systemd restarts only running ones', () => {
@@ -127,7 +127,7 @@ describe('the plan of a restart', () => {
       sudo: true,
     });
     expect(planned.leavesStopped).toEqual(stopped);
-    expect(planned.takesAlong).toEqual([
+    expect(planned.propagatesTo).toEqual([
       'flaredb.service',
       'chainfire-cluster-join.service',
       'flaredb-cluster-join.service',
@@ -137,7 +137,7 @@ describe('the plan of a restart', () => {
 
   it('includes no unit that the node does not run', () => {
     const inventory = inventoryOf(3, ['chainfire', 'flaredb']);
-    expect(plan(healthyWorld(inventory, NOW), 'chainfire@node02').takesAlong).toEqual([
+    expect(plan(healthyWorld(inventory, NOW), 'chainfire@node02').propagatesTo).toEqual([
       'flaredb.service',
       'chainfire-cluster-join.service',
       'flaredb-cluster-join.service',
@@ -156,7 +156,7 @@ describe('the plan of a restart', () => {
       after: 2,
       breaks: true,
     });
-    expect(planned.typed).toBe('chainfire');
+    expect(planned.confirmationText).toBe('chainfire');
     expect(planned.users).toEqual([`${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`]);
   });
 
@@ -167,7 +167,7 @@ describe('the plan of a restart', () => {
         instance,
         sudo: true,
         running: [
-          { id: '1', plan: plan(world, other), phase, startedAtMs: NOW, words: '', hasReturned: true },
+          { id: '1', plan: plan(world, other), phase, startedAtMs: NOW, message: '', hasReturned: true },
         ],
       });
 
@@ -179,17 +179,21 @@ describe('the plan of a restart', () => {
         { service: 'chainfire', ...short },
         { service: 'flaredb', ...short },
       ]);
-      expect(planned.typed).toBe('chainfire');
+      expect(planned.confirmationText).toBe('chainfire');
     });
 
     it('does not count votes that the other restart takes away through dependent services', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       expect(beside(world, 'flaredb@node02', 'chainfire@node01', 'audit')).toMatchObject({
-        typed: 'flaredb',
+        confirmationText: 'flaredb',
         quorum: [{ service: 'flaredb', during: 1, away: ['node01'] }],
       });
-      expect(beside(world, 'chainfire@node02', 'fiberlb@node01', 'running')).not.toHaveProperty('typed');
-      expect(beside(world, 'chainfire@node02', 'chainfire@node01', 'done')).not.toHaveProperty('typed');
+      expect(beside(world, 'chainfire@node02', 'fiberlb@node01', 'running')).not.toHaveProperty(
+        'confirmationText',
+      );
+      expect(beside(world, 'chainfire@node02', 'chainfire@node01', 'done')).not.toHaveProperty(
+        'confirmationText',
+      );
     });
 
     it('counts a missing vote only once, and allows members that are down to restart together', () => {
@@ -205,36 +209,40 @@ describe('the plan of a restart', () => {
       });
       const dead = ['chainfire@node01', 'chainfire@node02', 'flaredb@node01', 'flaredb@node02'] as const;
       const lost = healthyWorld(inventoryOf(3), NOW, dead);
-      expect(beside(lost, 'chainfire@node02', 'chainfire@node01', 'running')).not.toHaveProperty('typed');
+      expect(beside(lost, 'chainfire@node02', 'chainfire@node01', 'running')).not.toHaveProperty(
+        'confirmationText',
+      );
     });
 
     it('queues behind a restart that is only watched, instead of breaking the quorum', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       const planned = beside(world, 'chainfire@node02', 'chainfire@node01', 'watching');
-      expect(planned).not.toHaveProperty('typed');
+      expect(planned).not.toHaveProperty('confirmationText');
       expect(planned.quorum[0]).toMatchObject({ during: 2, breaks: false });
-      expect(planned.behind).toEqual([
+      expect(planned.precedingActions).toEqual([
         { id: '1', verb: 'restart', target: { kind: 'instance', service: 'chainfire', node: 'node01' } },
       ]);
       // If the vote was already missing, waiting for the end of the other restart does not help.
       const short = healthyWorld(inventoryOf(3), NOW, ['chainfire@node01', 'flaredb@node01']);
       expect(beside(short, 'chainfire@node02', 'chainfire@node01', 'watching')).toMatchObject({
-        typed: 'chainfire',
+        confirmationText: 'chainfire',
       });
       // Five members can lose two votes.
       const five = healthyWorld(inventoryOf(5), NOW);
-      expect(beside(five, 'chainfire@node02', 'chainfire@node01', 'watching')).not.toHaveProperty('behind');
+      expect(beside(five, 'chainfire@node02', 'chainfire@node01', 'watching')).not.toHaveProperty(
+        'precedingActions',
+      );
     });
 
     it('queues behind a restart of the same units on the node, and runs beside any other', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       const again = beside(world, 'iam@node02', 'iam@node02', 'watching');
-      expect(again).toMatchObject({ refusals: [], behind: [{ id: '1' }] });
+      expect(again).toMatchObject({ refusals: [], precedingActions: [{ id: '1' }] });
       // The restart of chainfire includes iam.
-      expect(beside(world, 'iam@node02', 'chainfire@node02', 'watching').behind).toHaveLength(1);
+      expect(beside(world, 'iam@node02', 'chainfire@node02', 'watching').precedingActions).toHaveLength(1);
       const other = beside(world, 'plasmavmc@node02', 'iam@node02', 'watching');
       expect(other.refusals).toEqual([]);
-      expect(other).not.toHaveProperty('behind');
+      expect(other).not.toHaveProperty('precedingActions');
     });
 
     it('does not count the other instance as available to users', () => {
@@ -255,25 +263,25 @@ describe('the plan of a restart', () => {
       after: 3,
       breaks: true,
     });
-    expect(planned.typed).toBe('chainfire');
+    expect(planned.confirmationText).toBe('chainfire');
   });
 
   it('requires no typed name for a member that is down, because its restart can restore the quorum', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02', 'chainfire@node03']);
     const planned = plan(world, 'chainfire@node02');
     expect(planned.quorum[0]).toMatchObject({ now: 1, during: 1, breaks: true });
-    expect(planned).not.toHaveProperty('typed');
+    expect(planned).not.toHaveProperty('confirmationText');
   });
 
   it('requires a typed name when it takes the last vote of a lost quorum', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02', 'chainfire@node03']);
-    expect(plan(world, 'chainfire@node01')).toMatchObject({ typed: 'chainfire' });
+    expect(plan(world, 'chainfire@node01')).toMatchObject({ confirmationText: 'chainfire' });
   });
 
   it('requires a typed name before the first poll', () => {
     const inventory = inventoryOf(3);
     const blind = plan(createWorld(inventory, NOW), 'chainfire@node02');
-    expect(blind.typed).toBe('chainfire');
+    expect(blind.confirmationText).toBe('chainfire');
     expect(blind.quorum[0]).toMatchObject({ expected: 3, needed: 2, now: 0, during: 0, breaks: true });
   });
 
@@ -327,7 +335,7 @@ describe('the plan of a restart', () => {
           const forecast = planned.quorum.find((one) => one.service === service);
           if (nodes === 1 && service === 'flaredb') {
             // It reports no size, so one host cannot tell whether it has other members.
-            expect([forecast, planned.typed]).toEqual([undefined, service]);
+            expect([forecast, planned.confirmationText]).toEqual([undefined, service]);
             return;
           }
           const votes = nodes - downs.length;
@@ -345,7 +353,7 @@ describe('the plan of a restart', () => {
           expect(planned.quorum.every((one) => one.during <= one.now && one.during >= 0)).toBe(true);
           // The name is required exactly when the restart takes a vote and the quorum is then short of votes.
           const takes = planned.quorum.some((one) => one.breaks && one.during < one.now);
-          expect(planned.typed !== undefined).toBe(takes);
+          expect(planned.confirmationText !== undefined).toBe(takes);
         },
       ),
       { numRuns: cases(60) },
@@ -361,7 +369,7 @@ describe('the expected duration', () => {
         const starts = units.map(
           (unit) => topology.services.find((service) => service.unit === unit)?.startMs ?? 0,
         );
-        const expected = expectedMs(topology, units);
+        const expected = expectedStartupMs(topology, units);
         expect(expected).toBeGreaterThanOrEqual(Math.max(...starts));
         expect(expected).toBeLessThanOrEqual(starts.reduce((sum, start) => sum + start, 0));
       }),
@@ -371,7 +379,7 @@ describe('the expected duration', () => {
 
 describe('the commands of a verb', () => {
   it('end the options with -- before the unit', () => {
-    expect(verbCommands(verbs.restart, { names: ['-x.service'], cleared: [], sudo: 'none' })).toEqual([
+    expect(verbCommands(verbs.restart, { names: ['-x.service'], resetGroups: [], sudo: 'none' })).toEqual([
       ['systemctl', 'restart', '--', '-x.service'],
     ]);
   });

@@ -31,8 +31,8 @@ const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = 
         node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
       return looked(
         seen(world, [
-          { kind: 'link', node, link: { state: 'up', sinceMs: 0 } },
-          { kind: 'processStats', node, answer: { processes, addresses: [], unanswered: [] } },
+          { kind: 'connection', node, connection: { state: 'up', sinceMs: 0 } },
+          { kind: 'processStats', node, response: { processes, addresses: [], unanswered: [] } },
         ]),
         node,
         units,
@@ -47,7 +47,7 @@ const restart = (cluster: Cluster, service: string, node: string) =>
 const fixOf = (cluster: Cluster) => planRequest({ verb: 'fix', cluster, sudo: false });
 
 test('one of three healthy peers restarts on a plain yes', () => {
-  expect(restart(clusterOf(3), 'db', 'node01')).not.toHaveProperty('typed');
+  expect(restart(clusterOf(3), 'db', 'node01')).not.toHaveProperty('confirmationText');
 });
 
 test.each([
@@ -56,7 +56,7 @@ test.each([
   [5, ['db@node02']],
 ])('of %i peers, with %j down, a further one needs the name', (nodes, dead) => {
   expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
-    typed: 'db',
+    confirmationText: 'db',
     hazards: [
       'db may stop working without this instance: its instances connect to each other on port 4567, so they may need a quorum or a primary',
     ],
@@ -74,7 +74,8 @@ test('a batch that takes two peers at once needs the name', () => {
     (node) => ({ kind: 'instance', service: 'db', node }) as const,
   );
   const typed = (batch: number) =>
-    planRequest({ verb: 'restart', targets, name: 'db', batch, cluster: clusterOf(3), sudo: false }).typed;
+    planRequest({ verb: 'restart', targets, name: 'db', batch, cluster: clusterOf(3), sudo: false })
+      .confirmationText;
   expect([typed(1), typed(2)]).toEqual([undefined, 'db']);
 });
 

@@ -51,7 +51,8 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
   const observed = (node: string, state: State): readonly Observation[] => {
     const sinceMs = world.nowMs;
     const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
-    if (state === 'off') return [{ kind: 'link', node, link: { state: 'failed', sinceMs, failure } }];
+    if (state === 'off')
+      return [{ kind: 'connection', node, connection: { state: 'failed', sinceMs, failure } }];
     const before = units.get(node) as UnitFacts;
     const stopped = {
       active: 'inactive',
@@ -67,7 +68,7 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
         : { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
     units.set(node, now);
     return [
-      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
       { kind: 'units', node, snapshot: { atMs: sinceMs, monotonicMs: onNodeMs(), units: [now] } },
     ];
   };
@@ -297,8 +298,8 @@ describe('the start of a member', () => {
     ['a secondary, while the last primary is stopped', 'replicaSet', [WELL, STOPPED], 'node01', LAST_PRIMARY],
     ['a member of a group that needs a majority', 'majority', [STOPPED], 'node01', undefined],
   ])('%s', (_, program, phases, node, hazard) => {
-    const { hazards, typed, refusals } = plan(clusterAfter(program, ...phases), node);
-    expect({ hazards, typed, refusals }).toEqual(
+    const { hazards, confirmationText, refusals } = plan(clusterAfter(program, ...phases), node);
+    expect({ hazards, typed: confirmationText, refusals }).toEqual(
       hazard === undefined
         ? { refusals: [] }
         : { hazards: [expect.stringMatching(hazard)], typed: 'db', refusals: [] },
@@ -368,7 +369,7 @@ describe('the fix of a group whose members are all stopped', () => {
   it('starts the last primary first, and the replicas only once it leads', () => {
     const world = clusterAfter('elected', WELL, ALONE, STOPPED);
     const fix = fixOf(world);
-    expect(fix.typed).toBeUndefined();
+    expect(fix.confirmationText).toBeUndefined();
     expect(fix.steps.map(({ stage, plan: { target } }) => [stage, target.node])).toEqual([
       [1, 'node03'],
       [2, 'node01'],
@@ -407,8 +408,8 @@ describe('a start of all members', () => {
 
   it('takes turns, beginning with the last primary, and waits until that one leads', () => {
     const world = clusterAfter('elected', WELL, ALONE, STOPPED);
-    const { gated, typed, steps } = startAll(world);
-    expect({ gated, typed }).toEqual({ gated: true });
+    const { gated, confirmationText, steps } = startAll(world);
+    expect({ gated, typed: confirmationText }).toEqual({ gated: true });
     expect(steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node01', 'node02']);
     const gate = (state: State, service = 'db') => {
       const now = judged(clusterAfter('elected', WELL, ALONE, STOPPED, ['stopped', 'stopped', state]));
@@ -427,6 +428,6 @@ describe('a start of all members', () => {
   });
 
   it('needs the name if the last primary is not known', () => {
-    expect(startAll(clusterAfter('elected', STOPPED)).typed).toBe('db');
+    expect(startAll(clusterAfter('elected', STOPPED)).confirmationText).toBe('db');
   });
 });

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
-import type { LinkState, UnitFacts } from '../../../../src/model/observation.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
+import type { SshState, UnitFacts } from '../../../../src/model/observation.ts';
 import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const FLUSH = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
@@ -59,20 +59,20 @@ describe('a node without a snapshot', () => {
     expect(planOn(unread(), verb, target).refusals).toEqual(refusals);
   });
 
-  it.each([REBOOT, FLUSH])('refuses $name, whose result could not be verified', (own) => {
-    expect(planOn(unread(), 'run', 'node01', { own }).refusals).toEqual(NO_DATA);
+  it.each([REBOOT, FLUSH])('refuses $name, whose result could not be verified', (customCommand) => {
+    expect(planOn(unread(), 'run', 'node01', { customCommand }).refusals).toEqual(NO_DATA);
   });
 
   it.each([
     ['no-systemd', undefined, 'no data from systemd on node01'],
     ['timeout', 'no ssh to node01', 'no ssh to node01'],
   ] as const)('can be brought up after the failure %s only if ssh works', (kind, bringUp, restart) => {
-    const link: LinkState = {
+    const connection: SshState = {
       state: 'failed',
       sinceMs: 0,
       failure: { kind, detail: 'no answer', remedy: '' },
     };
-    const cluster = unread({ observations: [{ kind: 'link', node: 'node01', link }] });
+    const cluster = unread({ observations: [{ kind: 'connection', node: 'node01', connection }] });
     const refusalsOf = (verb: Verb) => planOn(cluster, verb, 'node01').refusals.slice(-1);
     expect([refusalsOf('bring-up'), refusalsOf('restart')]).toEqual([only(bringUp), only(restart)]);
   });
@@ -80,5 +80,5 @@ describe('a node without a snapshot', () => {
 
 it('allows a custom command for a masked unit, because it may be the remedy', () => {
   const cluster = smallCluster({ units: { 'app@node01': { load: 'masked' } } });
-  expect(planOn(cluster, 'run', 'app@node01', { own: FLUSH }).refusals).toEqual([]);
+  expect(planOn(cluster, 'run', 'app@node01', { customCommand: FLUSH }).refusals).toEqual([]);
 });

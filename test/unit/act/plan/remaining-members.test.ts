@@ -14,7 +14,9 @@ it.each<[string, Partial<UnitFacts>, string | undefined]>([
   ['web@node02', STOPPING, undefined],
 ])('the restart of a voter while %s has %j needs the name: %s', (name, facts, typed) => {
   const services = { app: { ...WITH_ROLES, quorum: {} }, web: {} };
-  expect(planOn(smallCluster({ services, nodes: 3, units: { [name]: facts } }), 'restart').typed).toBe(typed);
+  expect(
+    planOn(smallCluster({ services, nodes: 3, units: { [name]: facts } }), 'restart').confirmationText,
+  ).toBe(typed);
 });
 
 it.each([
@@ -28,7 +30,10 @@ it.each([
       node === 'node03' && spec.id === 'peer' ? fail(atMs, 'timeout') : undefined,
   });
   const { quorum, changes } = planOn(cluster, 'restart');
-  expect([quorum[0]?.doubt, changes[0]?.reason]).toEqual([doubt, doubt ?? 'the quorum holds without it']);
+  expect([quorum[0]?.uncertainty, changes[0]?.reason]).toEqual([
+    doubt,
+    doubt ?? 'the quorum holds without it',
+  ]);
 });
 
 it.each([
@@ -48,7 +53,7 @@ it.each([
     nodes: 3,
     answers: (target, atMs) => pass(target, atMs, target.node === 'node03' ? { state: 'stopped' } : {}),
   });
-  expect(planOn(cluster, 'restart').quorum.map((one) => one.doubt)).toEqual([doubt]);
+  expect(planOn(cluster, 'restart').quorum.map((one) => one.uncertainty)).toEqual([doubt]);
 });
 
 it.each([

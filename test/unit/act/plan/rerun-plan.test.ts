@@ -31,7 +31,7 @@ describe('a rerun', () => {
         ['sudo', '-n', 'systemctl', 'reset-failed', '--', JOIN],
         ['sudo', '-n', 'systemctl', 'restart', '--no-block', '--', JOIN],
       ],
-      takesAlong: [],
+      propagatesTo: [],
       leavesStopped: [],
       quorum: [],
       users: [],
@@ -49,9 +49,9 @@ describe('a rerun', () => {
 
   it('includes running dependents, and lists those that stay stopped', () => {
     const chain: ActionTarget = { kind: 'step', step: 'chainfire-cluster-join', node };
-    expect(plan(chain, {})).toMatchObject({ takesAlong: [JOIN], leavesStopped: [] });
+    expect(plan(chain, {})).toMatchObject({ propagatesTo: [JOIN], leavesStopped: [] });
     expect(plan(chain, { [JOIN]: { active: 'inactive' } })).toMatchObject({
-      takesAlong: [],
+      propagatesTo: [],
       leavesStopped: [JOIN],
     });
   });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { highestOf, isHigherRisk, riskWords } from '../../../../src/act/plan/risk.ts';
+import { highestOfRisks, isHigherRisk, riskTexts } from '../../../../src/act/plan/risk.ts';
 import type { Risk } from '../../../../src/model/action.ts';
 
 it.each<[Risk, RegExp]>([
@@ -14,7 +14,7 @@ it.each<[Risk, RegExp]>([
   [{ kind: 'hazard' }, /hazard|not known to be safe/u],
   [{ kind: 'unproved' }, /not known to be safe/u],
 ])('both the confirmation and the refusal say what is at stake in %j', (risk, stake) => {
-  expect(riskWords(risk)).toEqual({
+  expect(riskTexts(risk)).toEqual({
     would: expect.stringMatching(stake),
     sentence: expect.stringMatching(stake),
   });
@@ -32,5 +32,8 @@ it.each<[Risk, Risk, boolean]>([
 
 it('finds the highest risk in any order', () => {
   const risks = [{ kind: 'hazard' }, undefined, { kind: 'quorum' }] as const;
-  expect([highestOf(risks), highestOf(risks.toReversed())]).toEqual([{ kind: 'quorum' }, { kind: 'quorum' }]);
+  expect([highestOfRisks(risks), highestOfRisks(risks.toReversed())]).toEqual([
+    { kind: 'quorum' },
+    { kind: 'quorum' },
+  ]);
 });

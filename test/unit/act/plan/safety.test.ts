@@ -2,12 +2,12 @@
 
 import { describe, expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitSettings } from '../../../../src/model/observation.ts';
 import { pass, silentOn } from '../../diagnose/world.ts';
@@ -47,7 +47,7 @@ describe('the first member of a group', () => {
   ])('gets a %s in a %s group of [%s]: %s', (verb, kind, state, expected) => {
     const plan = planOn(groupOf(kind, state), verb);
     expect(verdictsOf(plan)[0]).toContain(expected);
-    if (expected.startsWith('unproved')) expect(plan.typed).toBe('app');
+    if (expected.startsWith('unproved')) expect(plan.confirmationText).toBe('app');
   });
 
   it('is not thawed on a plain yes after another member has replaced it as the primary', () => {
@@ -93,8 +93,8 @@ describe('a unit that is not watched', () => {
       units: { 'app@node01': FAILED, 'web@node01': FAILED },
       settings: [settingsOf('app.service', { Wants: ['a.service'] }), settingsOf('a.service', {}, DOWN)],
     });
-    const { typed, targets, leftOut } = planRequest({ verb: 'fix', cluster, sudo: false });
-    expect({ typed, targets, leftOut }).toMatchObject({
+    const { confirmationText, targets, leftOut } = planRequest({ verb: 'fix', cluster, sudo: false });
+    expect({ typed: confirmationText, targets, leftOut }).toMatchObject({
       typed: undefined,
       targets: [{ service: 'web' }],
       leftOut: [{ why: expect.stringContaining('start of a on node01') }],
@@ -108,7 +108,7 @@ describe('a unit that is not watched', () => {
     ];
     const plan = planOn(smallCluster({ settings, units: { 'app@node01': STOPPED } }), 'bring-up', 'node01');
     expect(verdictsOf(plan)).toContain('safe: every boot starts it');
-    expect(plan.typed).toBeUndefined();
+    expect(plan.confirmationText).toBeUndefined();
   });
 
   it('is named in the confirmation, and ends a plain yes that was given without it', () => {
@@ -116,7 +116,7 @@ describe('a unit that is not watched', () => {
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
     expect(safeTexts([plan])).toEqual(['restart of app on node01: a healthy instance remains on node02']);
-    expect(changedSince(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
+    expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
       `${text}: check the plan again`,
     ]);
   });
@@ -127,8 +127,10 @@ describe('the restart of a watched service', () => {
     const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
     const confirmed = planOn(smallCluster({ settings }), 'restart');
     const current = planOn(smallCluster({ settings, observations: [maintenanceOf('node02')] }), 'restart');
-    expect(changedSince(confirmed, current, 0)).toEqual([expect.stringContaining('no other instance')]);
-    expect(changedSince(current, current, 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(confirmed, current, 0)).toEqual([
+      expect.stringContaining('no other instance'),
+    ]);
+    expect(objectionsSinceConfirmation(current, current, 0)).toEqual([]);
   });
 
   it('needs the name for a primary that rejects writes, but still has its data', () => {
@@ -219,16 +221,18 @@ describe('a rolling restart of a group with a faulty member', () => {
 
   it('begins with the member whose requests fail, and continues only when it is repaired', () => {
     const cluster = groupOf('stateless', 'healthy, failing, stopped');
-    const { steps, typed } = rollout(cluster, 2);
+    const { steps, confirmationText } = rollout(cluster, 2);
     const [first, second] = steps.map(({ plan }) => plan) as [Plan, Plan];
-    expect([typed, first.target.node, verdictsOf(second)]).toEqual([
+    expect([confirmationText, first.target.node, verdictsOf(second)]).toEqual([
       undefined,
       'node02',
       ['safe: the instance on node02 is repaired first'],
     ]);
-    expect(changedSince(second, planOn(cluster, 'restart'), 0)).toHaveLength(1);
+    expect(objectionsSinceConfirmation(second, planOn(cluster, 'restart'), 0)).toHaveLength(1);
     expect(unrepairedObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');
-    expect(unrepairedObjection(cluster, [first.target], [{ ...second, typed: 'app' }])).toBeUndefined();
+    expect(
+      unrepairedObjection(cluster, [first.target], [{ ...second, confirmationText: 'app' }]),
+    ).toBeUndefined();
     expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
   });
 
@@ -243,7 +247,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     const { steps } = planRollout({
       cluster,
       verb: 'run',
-      own: REBOOT,
+      customCommand: REBOOT,
       targets: nodes,
       name: 'all',
       batch: 1,
@@ -253,8 +257,8 @@ describe('a rolling restart of a group with a faulty member', () => {
   });
 
   it('counts a vote that an earlier step restores', () => {
-    const { steps, typed } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 3);
-    expect(typed).toBeUndefined();
+    const { steps, confirmationText } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 3);
+    expect(confirmationText).toBeUndefined();
     expect(steps.flatMap(({ plan }) => verdictsOf(plan))[1]).toContain('safe: the quorum holds once');
   });
 
@@ -262,7 +266,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     ['failing, stopped, isolated', 'app'],
     ['healthy, stopped, stopped', undefined],
   ])('of [%s] needs the name if it would break the quorum that it has just restored', (state, typed) => {
-    expect(rollout(groupOf('quorum', state), 3).typed).toBe(typed);
+    expect(rollout(groupOf('quorum', state), 3).confirmationText).toBe(typed);
   });
 
   it('gains no vote by restarting a member that has one', () => {
@@ -276,12 +280,15 @@ describe('a daemon-reload', () => {
   const units = { 'cache@node01': { needsReload: true }, 'cache@node02': { needsReload: true } };
 
   it('needs the name if it applies a changed file to the only instance of another service', () => {
-    const { changes, typed } = planOn(smallCluster({ services, units, nodes: 1 }), 'daemon-reload');
+    const { changes, confirmationText } = planOn(
+      smallCluster({ services, units, nodes: 1 }),
+      'daemon-reload',
+    );
     expect(changes).toMatchObject([
       { unit: 'app.service', isSafe: true },
       { unit: 'cache.service', isSafe: false },
     ]);
-    expect(typed).toBe('app');
+    expect(confirmationText).toBe('app');
   });
 
   it('relies on no peer that gets the changed file at the same time', () => {
@@ -310,8 +317,8 @@ it.each([
     };
     const cluster = smallCluster({
       units: { 'app@node01': { ...FAILED, triggers: [{ unit: 'app.timer', active }] } },
-      observations: [{ kind: 'relations', node: 'node01', answer: [relations] }],
+      observations: [{ kind: 'relations', node: 'node01', response: [relations] }],
     });
-    expect(planOn(cluster, 'reset-failed').typed).toBe(typed);
+    expect(planOn(cluster, 'reset-failed').confirmationText).toBe(typed);
   },
 );

@@ -53,7 +53,7 @@ describe('an action on a service of several units', () => {
     const others = all.filter((name) => name !== 'worker@2.service');
     expect(plan('start', 'worker', units)).toMatchObject({ units: ['worker@2.service'], refusals: [] });
     expect(plan('restart', 'worker', units).units).toEqual(others);
-    expect(plan('restart', 'db', units).takesAlong).toEqual(others);
+    expect(plan('restart', 'db', units).propagatesTo).toEqual(others);
   });
 
   it('leaves out what cannot start, so that the others can', () => {
@@ -81,10 +81,10 @@ describe('an action on a service of several units', () => {
 
   it('takes along the units of the same service that require it', () => {
     const planned = plan('restart', 'web', { 'web.socket': failed });
-    expect(planned).toMatchObject({ units: ['web.socket'], takesAlong: ['web.service'] });
+    expect(planned).toMatchObject({ units: ['web.socket'], propagatesTo: ['web.service'] });
   });
 
   it('takes them along when they require another service', () => {
-    expect(plan('restart', 'db').takesAlong).toEqual(all);
+    expect(plan('restart', 'db').propagatesTo).toEqual(all);
   });
 });

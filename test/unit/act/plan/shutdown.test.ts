@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { hostRoleOf, shutdownHazards } from '../../../../src/act/plan/shutdown.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { THIS_HOST } from '../../../../src/model/inventory.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -16,13 +16,13 @@ const inventory = inventoryOf(3);
 const work = (node: string, facts: Partial<ShutdownFacts> = {}): Observation => ({
   kind: 'shutdown',
   node,
-  answer: { ...IDLE_NODE, ...facts },
+  response: { ...IDLE_NODE, ...facts },
 });
 
 const network = (node: string, addresses: readonly string[], sshClient?: string): Observation => ({
   kind: 'processStats',
   node,
-  answer: { processes: [], unanswered: [], addresses, sshClient },
+  response: { processes: [], unanswered: [], addresses, sshClient },
 });
 
 const clusterWith = (...observations: readonly Observation[]): Cluster => {
@@ -35,7 +35,7 @@ const clusterWith = (...observations: readonly Observation[]): Cluster => {
 const reboot = (facts: Partial<ShutdownFacts>) =>
   planAction({
     verb: 'run',
-    own: REBOOT,
+    customCommand: REBOOT,
     target: { kind: 'node', node: 'node02' },
     cluster: clusterWith(work('node02', facts)),
     sudo: true,
@@ -44,7 +44,7 @@ const reboot = (facts: Partial<ShutdownFacts>) =>
 describe('running work', () => {
   it('leaves an idle node with a plain yes', () => {
     expect(reboot({}).refusals).toEqual([]);
-    expect(reboot({}).typed).toBeUndefined();
+    expect(reboot({}).confirmationText).toBeUndefined();
   });
 
   it.each<[Partial<ShutdownFacts>, string]>([
@@ -60,8 +60,10 @@ describe('running work', () => {
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],
   ])('%o needs the name, and refuses a reboot that was confirmed without it', (facts, hazard) => {
-    expect(reboot(facts)).toMatchObject({ typed: 'node02', hazards: [hazard] });
-    expect(changedSince(reboot({}), reboot(facts), NOW)).toEqual([expect.stringContaining(hazard)]);
+    expect(reboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
+    expect(objectionsSinceConfirmation(reboot({}), reboot(facts), NOW)).toEqual([
+      expect.stringContaining(hazard),
+    ]);
     expect(shutdownHazards(clusterWith(work('node02', facts)), 'node03')).toEqual([]);
   });
 
@@ -72,9 +74,10 @@ describe('running work', () => {
   });
 
   it('keeps a confirmation when one of two jobs ends, but not when a second one begins', () => {
-    const [one, two] = [reboot({ jobs: ['a.service'] }), reboot({ jobs: ['a.service', 'b.service'] })];
-    expect(changedSince(two, one, NOW)).toEqual([]);
-    expect(changedSince(one, two, NOW)).toHaveLength(1);
+    const one = reboot({ jobs: ['a.service'] });
+    const two = reboot({ jobs: ['a.service', 'b.service'] });
+    expect(objectionsSinceConfirmation(two, one, NOW)).toEqual([]);
+    expect(objectionsSinceConfirmation(one, two, NOW)).toHaveLength(1);
   });
 });
 
@@ -96,7 +99,7 @@ describe('the hosts that the console depends on', () => {
     ],
     [
       'the console on it',
-      [work('node02', { isOwnHost: true }), network('node03', [], '10.0.0.2')],
+      [work('node02', { isConsoleHost: true }), network('node03', [], '10.0.0.2')],
       'own-host',
     ],
   ])('judges a node by a connection from %s', (_, observations, role) => {
@@ -111,22 +114,22 @@ describe('the hosts that the console depends on', () => {
   const rollout = (reboots: boolean) =>
     planRollout({
       verb: 'run',
-      own: { ...REBOOT, reboots },
+      customCommand: { ...REBOOT, reboots },
       name: '3 nodes',
       batch: 1,
       sudo: true,
       targets: inventory.nodes.map(({ name }) => ({ kind: 'node', node: name })),
-      cluster: clusterWith(work('node02', { isOwnHost: true }), network('node01', [], '10.0.0.3')),
+      cluster: clusterWith(work('node02', { isConsoleHost: true }), network('node01', [], '10.0.0.3')),
     });
 
   it('reboots the jump host after the leader and the own host last, and needs the name', () => {
-    const { steps, typed, why } = rollout(true);
+    const { steps, confirmationText, why } = rollout(true);
     expect(steps.map(({ plan, role }) => [plan.target.node, role, plan.hazards])).toEqual([
       ['node01', 'leader', undefined],
       ['node03', 'jump-host', [expect.stringContaining('node03 is the jump host')]],
       ['node02', 'own-host', [expect.stringContaining('the console runs on node02')]],
     ]);
-    expect(typed).toBeDefined();
+    expect(confirmationText).toBeDefined();
     expect(why).toBe('the leader, the jump host and this host last');
   });
 

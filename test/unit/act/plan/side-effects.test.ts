@@ -1,13 +1,13 @@
 /** Plans actions on units whose settings reach further, from the text of `systemctl show` to the plan. */
 
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
-import { askUnitSettings } from '../../../../src/observe/systemd/unit-settings.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
+import { readUnitSettings } from '../../../../src/observe/systemd/unit-settings.ts';
 import { poolUnits, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
 import { judged, seen } from '../../diagnose/world.ts';
 
@@ -29,20 +29,20 @@ FailureAction=none
 RefuseManualStop=no
 OnFailureJobMode=replace`;
 
-const nodeWith = (shown: Shown, { scopes = '' }: Setup): Link => {
+const nodeWith = (shown: Shown, { scopes = '' }: Setup): SshConnection => {
   const said = (stdout: string) =>
     Promise.resolve({ ok: true as const, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 });
   const block = (unit: string): string =>
     shown[unit] === null ? '' : `Id=${unit}\n${DEFAULTS}\n${shown[unit] ?? ''}\n`;
-  const answer = (command: string): string =>
+  const response = (command: string): string =>
     command.startsWith('echo ')
       ? `${command.slice('echo '.length)}\n`
       : (command.split(' -- ')[1] ?? '').split(' ').map(block).join('\n');
-  const link: Pick<Link, 'run' | 'runLine'> = {
-    runLine: (line) => said(line.split('; ').map(answer).join('')),
+  const connection: Pick<SshConnection, 'run' | 'runLine'> = {
+    runLine: (line) => said(line.split('; ').map(response).join('')),
     run: (words) => said(words.includes('docker-*.scope') ? scopes : ''),
   };
-  return link as Link;
+  return connection as SshConnection;
 };
 
 const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}): Promise<Plan> => {
@@ -55,13 +55,13 @@ const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}):
   const world = poolWorld({ db });
   const snapshot = { atMs: world.nowMs, systemdVersion: setup.version ?? '257', units: poolUnits({ db }) };
   const watched = [...snapshot.units.map(({ unit }) => unit), 'multi-user.target'];
-  const answer =
-    shown && (await askUnitSettings({ shell: shellOn(nodeWith(shown, setup)), snapshot }, watched));
+  const response =
+    shown && (await readUnitSettings({ shell: shellOn(nodeWith(shown, setup)), snapshot }, watched));
   const node = 'node01';
   const cluster = judged(
     seen(world, [
       { kind: 'units', node, snapshot },
-      ...(answer === undefined ? [] : [{ kind: 'unitSettings', node, answer } as const]),
+      ...(response === undefined ? [] : [{ kind: 'unitSettings', node, response } as const]),
     ]),
   );
   const target =
@@ -152,7 +152,7 @@ describe('what a plan says of the settings of its units', () => {
 
   it('takes watched units along that the topology does not tie to it', async () => {
     const plan = await planned('restart', { 'db.service': 'ConsistsOf=web.service' });
-    expect(plan.takesAlong).toContain('web.service');
+    expect(plan.propagatesTo).toContain('web.service');
   });
 
   it('counts what users lose with the units that a start stops', async () => {
@@ -174,7 +174,7 @@ describe('what a plan says of the settings of its units', () => {
 
   it('does not let a yes from before the settings were read stand', async () => {
     const fresh = await planned('restart', { 'db.service': 'FailureAction=reboot' });
-    expect(changedSince(await planned('restart', undefined), fresh, 0)).toEqual([
+    expect(objectionsSinceConfirmation(await planned('restart', undefined), fresh, 0)).toEqual([
       'the node reboots if db fails (FailureAction=reboot): check the plan again',
     ]);
   });

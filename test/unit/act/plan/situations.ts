@@ -41,7 +41,7 @@ export const underWay = (plan: Plan, fields: Partial<Action> = {}): Action => ({
   plan,
   phase: 'running',
   startedAtMs: 0,
-  words: '',
+  message: '',
   ...fields,
 });
 
@@ -56,5 +56,5 @@ export const unmetCondition = (...units: readonly string[]): Observation => ({
 /** Alice maintains a target such as `app@node01` or `node01`. */
 export const maintenanceOf = (name: string): Observation => {
   const target = targetOf(name);
-  return { kind: 'maintenance', node: target.node, answer: [{ target, by: 'alice', untilMs: Infinity }] };
+  return { kind: 'maintenance', node: target.node, response: [{ target, by: 'alice', untilMs: Infinity }] };
 };

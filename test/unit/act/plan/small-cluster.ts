@@ -58,9 +58,13 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
     );
     world = seen(world, [
       { kind: 'units', node, snapshot: { atMs: world.nowMs, bootId: 'first', units: facts } },
-      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
-      { kind: 'unitSettings', node, answer: [...list.map((one) => settingsOf(one.unit)), ...settings] },
-      { kind: 'shutdown', node, answer: { inhibitors: [], packageManagers: [], jobs: [], isOwnHost: false } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+      { kind: 'unitSettings', node, response: [...list.map((one) => settingsOf(one.unit)), ...settings] },
+      {
+        kind: 'shutdown',
+        node,
+        response: { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false },
+      },
     ]);
   }
   return judged(seen(world, observations));

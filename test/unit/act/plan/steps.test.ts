@@ -1,7 +1,13 @@
 /** Tests the projections against which later repair steps are checked. */
 
 import { expect, it } from 'vitest';
-import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp } from '../../../../src/act/plan/steps.ts';
+import {
+  actionsFor,
+  plannedSteps,
+  projectBetweenRestarts,
+  projectUnitsRunning,
+  runGuard,
+} from '../../../../src/act/plan/steps.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { RETRYING, STARTING, targetOf } from '../rollout/three-services.ts';
 import { maintenanceOf } from './situations.ts';
@@ -14,8 +20,8 @@ it.each<[string, Partial<UnitFacts>, number]>([
   ['nothing of a first start', STARTING, 1],
 ])('expects %s', (_, facts, refusals) => {
   const cluster = smallCluster({ units: { 'app@node01': facts } });
-  expect(askGuard(cluster, rerun).refusals).toHaveLength(1);
-  expect(askGuard(betweenTries(cluster, 'node01'), rerun).refusals).toHaveLength(refusals);
+  expect(runGuard(cluster, rerun).refusals).toHaveLength(1);
+  expect(runGuard(projectBetweenRestarts(cluster, 'node01'), rerun).refusals).toHaveLength(refusals);
 });
 
 it('counts only the started units of the same node as healthy for a rerun', () => {
@@ -23,7 +29,7 @@ it('counts only the started units of the same node as healthy for a rerun', () =
     services: { app: {}, db: {} },
     units: { 'app@node01': FAILED, 'db@node01': FAILED, 'db@node02': FAILED },
   });
-  const { instances } = whenUp(cluster, rerun, ['db.service']);
+  const { instances } = projectUnitsRunning(cluster, rerun, ['db.service']);
   const healthy = [...instances.values()].filter(({ verdict }) => verdict === 'ok').map(({ id }) => id);
   expect(healthy.toSorted()).toEqual(['app@node02', 'db@node01']);
 });
@@ -37,6 +43,6 @@ it.each<[string, Setup, boolean]>([
   ['belongs to Pacemaker', { units: { 'app@node01': { ...RETRYING, manager: 'Pacemaker' } } }, false],
 ])('decides whether a manual step becomes a rerun if its unit %s', (_, setup, isRerun) => {
   const steps = plannedSteps(smallCluster({ units: { 'app@node01': FAILED } }));
-  const actions = steps.map((step) => actionsFor(smallCluster(setup), { ...step, action: undefined, about: rerun.target }));
+  const actions = steps.map((step) => actionsFor(smallCluster(setup), { ...step, action: undefined, manualTarget: rerun.target }));
   expect(actions).toEqual([isRerun ? [rerun] : []]);
 });

@@ -14,6 +14,6 @@ it.each<[string, number, string[], string | undefined, string[], string | undefi
   const running = targets.map((target) =>
     underWay(planOn(cluster, 'restart', target), { phase: 'watching', hasReturned: true, from }),
   );
-  const { behind = [], typed } = planOn(cluster, 'restart', 'app@node01', { running });
-  expect([behind.map(({ target }) => target.node), typed]).toEqual([waitsFor, name]);
+  const { precedingActions = [], confirmationText } = planOn(cluster, 'restart', 'app@node01', { running });
+  expect([precedingActions.map(({ target }) => target.node), confirmationText]).toEqual([waitsFor, name]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodesToCompare } from '../../../../src/act/plan/unit-contents.ts';
 import type { Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import type { UnitContents } from '../../../../src/model/unit-contents.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
@@ -18,9 +18,9 @@ const PLAIN: UnitContents = {
 const read = (node: string, ...units: readonly Partial<UnitContents>[]): Observation => ({
   kind: 'unitContents',
   node,
-  answer: { units: units.map((one) => ({ ...PLAIN, ...one })) },
+  response: { units: units.map((one) => ({ ...PLAIN, ...one })) },
 });
-const unread = (node: string): Observation => ({ kind: 'unitContents', node, answer: {} });
+const unread = (node: string): Observation => ({ kind: 'unitContents', node, response: {} });
 
 /** Sets up one node for each of these contents of `app`. */
 const instances = (...contents: readonly Partial<UnitContents>[]): Setup => ({
@@ -30,7 +30,7 @@ const instances = (...contents: readonly Partial<UnitContents>[]): Setup => ({
 
 const hazards = (setup: Setup, verb: Verb = 'restart') => planOn(smallCluster(setup), verb).hazards ?? [];
 const rebootHazards = (setup: Setup) =>
-  planOn(smallCluster(setup), 'run', 'node01', { own: REBOOT }).hazards ?? [];
+  planOn(smallCluster(setup), 'run', 'node01', { customCommand: REBOOT }).hazards ?? [];
 
 describe('a detached process', () => {
   const WORKER = { programs: ['app', 'worker'], detached: ['worker'] };
@@ -38,10 +38,10 @@ describe('a detached process', () => {
 
   it('needs the name unless a peer runs the same program', () => {
     expect(planOn(smallCluster(instances(WORKER, {})), 'restart')).toMatchObject({
-      typed: 'app',
+      confirmationText: 'app',
       hazards: [LOST],
     });
-    expect(planOn(smallCluster(instances(WORKER, {}, WORKER)), 'restart').typed).toBeUndefined();
+    expect(planOn(smallCluster(instances(WORKER, {}, WORKER)), 'restart').confirmationText).toBeUndefined();
   });
 
   it('survives a reload, but not a stop', () => {
@@ -63,10 +63,8 @@ describe('a detached process', () => {
   });
 
   it('is not confused with a process of another service', () => {
-    const [services, other] = [
-      { app: {}, db: {} },
-      { ...WORKER, unit: 'db.service' },
-    ];
+    const services = { app: {}, db: {} };
+    const other = { ...WORKER, unit: 'db.service' };
     expect(hazards({ services, observations: [read('node01', WORKER), read('node02', other, {})] })).toEqual([
       LOST,
     ]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { warningEntries } from '../../../../src/views/confirm/confirm-entries.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
@@ -16,7 +16,7 @@ const clusterOf = ({ nodes = 2, needs = '[]', askedOf = 'now' }: Setting = {}): 
   const running = Array.from({ length: nodes }, (_, at) => nodeName(at + 1)).reduce(
     (world, node) =>
       seen(looked(world, node, [unit('lb', { invocation: 'now' }), unit('web')]), [
-        { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+        { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
       ]),
     worldOf(nodes, undefined, topology),
   );
@@ -24,8 +24,8 @@ const clusterOf = ({ nodes = 2, needs = '[]', askedOf = 'now' }: Setting = {}): 
     { path: '/etc/lb.cfg', role: 'configuration', isNewer: true },
     { path: '/usr/bin/lb', role: 'program' },
   ] as const;
-  const answer = { atMs: START, units: [{ unit: 'lb.service', invocation: askedOf, parts }] };
-  return judged(seen(running, [{ kind: 'manifest', node: 'node01', answer }]));
+  const response = { atMs: START, units: [{ unit: 'lb.service', invocation: askedOf, parts }] };
+  return judged(seen(running, [{ kind: 'manifest', node: 'node01', response }]));
 };
 
 const restart = (cluster: Cluster) => planRestart({ cluster, sudo: false, instance: 'lb@node01' });
@@ -35,14 +35,14 @@ const HAZARD = 'lb on node01 would start with changed files, and no other instan
 describe('a file that is newer than the process', () => {
   it('is named in the confirmation, and a yes is enough beside another instance', () => {
     expect(warnings(clusterOf())).toEqual(['/etc/lb.cfg is newer than the running process on node01']);
-    expect(restart(clusterOf()).typed).toBeUndefined();
+    expect(restart(clusterOf()).confirmationText).toBeUndefined();
   });
 
   it.each<[string, Setting]>([
     ['the only instance', { nodes: 1 }],
     ['an instance that a service on its node needs', { needs: '[{ service: lb, sameNode: true }]' }],
   ])('needs the name for %s', (_, setting) => {
-    expect(restart(clusterOf(setting))).toMatchObject({ typed: 'lb', hazards: [HAZARD] });
+    expect(restart(clusterOf(setting))).toMatchObject({ confirmationText: 'lb', hazards: [HAZARD] });
   });
 
   it('says nothing of a later run', () => {
@@ -51,7 +51,7 @@ describe('a file that is newer than the process', () => {
 
   it('ends a plain yes that was given before the node had answered', () => {
     const shown = restart(clusterOf({ nodes: 1, askedOf: 'earlier' }));
-    expect(changedSince(shown, restart(clusterOf({ nodes: 1 })), START)).toEqual([
+    expect(objectionsSinceConfirmation(shown, restart(clusterOf({ nodes: 1 })), START)).toEqual([
       `${HAZARD}: check the plan again`,
     ]);
   });

@@ -58,7 +58,7 @@ describe('a stop', () => {
     expect(planned).toMatchObject({
       unit: 'chainfire.service',
       units: ['chainfire.service'],
-      takesAlong: [
+      propagatesTo: [
         'flaredb.service',
         'chainfire-cluster-join.service',
         'iam.service',
@@ -77,9 +77,9 @@ describe('a stop', () => {
 
   it('includes dependents that are queued to start, but not those that are down', () => {
     const units: Units = { 'iam.service': { ...DEAD, job: 9 }, [JOIN]: DEAD };
-    const { takesAlong } = plan('stop', on('flaredb'), { units });
-    expect(takesAlong).toContain('iam.service');
-    expect(takesAlong).not.toContain(JOIN);
+    const { propagatesTo } = plan('stop', on('flaredb'), { units });
+    expect(propagatesTo).toContain('iam.service');
+    expect(propagatesTo).not.toContain(JOIN);
   });
 
   it.each<[string, Given, ActionTarget, Plan['risk'], string | undefined]>([
@@ -105,7 +105,7 @@ describe('a stop', () => {
   ])('that %s has the matching risk and typed name', (_name, given, target, risk, typed) => {
     const planned = plan('stop', target, given);
     expect(planned.risk).toEqual(risk);
-    expect(planned.typed).toBe(typed);
+    expect(planned.confirmationText).toBe(typed);
   });
 
   it('warns when one more failure would lose the quorum', () => {
@@ -119,7 +119,7 @@ describe('a stop', () => {
     const up = services.filter((unit) => unit !== 'iam.service' && unit !== 'novanet.service');
     expect(sent(planned)).toEqual([`stop -- ${up.join(' ')}`]);
     expect(planned.units).toEqual(up);
-    expect(planned.takesAlong).toEqual(DONE_STEPS);
+    expect(planned.propagatesTo).toEqual(DONE_STEPS);
   });
 });
 
@@ -128,11 +128,16 @@ describe('a start', () => {
     const units: Units = { 'flaredb.service': DEAD, 'iam.service': DEAD };
     const planned = plan('start', on('flaredb'), { units, down: ['flaredb@node02'] });
     expect(sent(planned)).toEqual(['reset-failed -- flaredb.service', 'start -- flaredb.service']);
-    expect(planned).toMatchObject({ takesAlong: [], starts: [], leavesStopped: ['iam.service'], users: [] });
+    expect(planned).toMatchObject({
+      propagatesTo: [],
+      starts: [],
+      leavesStopped: ['iam.service'],
+      users: [],
+    });
     expect(planned.quorum).toEqual([
       { service: 'flaredb', expected: 3, needed: 2, now: 2, during: 2, after: 3, breaks: false },
     ]);
-    expect(planned).not.toHaveProperty('typed');
+    expect(planned).not.toHaveProperty('confirmationText');
     expect(planned.refusals).toEqual([]);
   });
 
@@ -205,7 +210,7 @@ describe('a reset-failed', () => {
     const units: Units = { 'fiberlb.service': FAILED, [JOIN]: FAILED, 'iam.service': DEAD };
     expect(plan('reset-failed', on('fiberlb'), { units })).toMatchObject({
       units: ['fiberlb.service'],
-      takesAlong: [],
+      propagatesTo: [],
       starts: [],
       quorum: [],
       users: [],
@@ -223,7 +228,7 @@ describe('a restart of a node', () => {
       `reset-failed -- ${[...services, ...DONE_STEPS].join(' ')}`,
       `restart -- ${services.join(' ')}`,
     ]);
-    expect(planned.takesAlong).toEqual(DONE_STEPS);
+    expect(planned.propagatesTo).toEqual(DONE_STEPS);
     expect(planned.quorum).toMatchObject([
       { service: 'chainfire', now: 3, during: 2, after: 3 },
       { service: 'flaredb', now: 3, during: 2, after: 3 },
@@ -234,7 +239,7 @@ describe('a restart of a node', () => {
   it('requires the typed name of the node when it breaks a quorum', () => {
     expect(plan('restart', whole, { down: ['flaredb@node03'] })).toMatchObject({
       risk: { kind: 'quorum' },
-      typed: node,
+      confirmationText: node,
     });
   });
 });
@@ -382,7 +387,7 @@ describe('a running action on another node', () => {
     },
     phase: 'running',
     startedAtMs: NOW,
-    words: '',
+    message: '',
   });
   const beside = (verb: Verb): Plan => {
     const job = away(verb);
@@ -400,8 +405,8 @@ describe('a running action on another node', () => {
 it('includes no indirect dependents when the node lacks the service between them', () => {
   const services = topology.services.flatMap(({ name }) => (name === 'flaredb' ? [] : [name]));
   for (const verb of ['restart', 'stop'] as const) {
-    expect(plan(verb, on('chainfire')).takesAlong).toContain('iam.service');
-    expect(plan(verb, on('chainfire'), { services }).takesAlong).not.toContain('iam.service');
+    expect(plan(verb, on('chainfire')).propagatesTo).toContain('iam.service');
+    expect(plan(verb, on('chainfire'), { services }).propagatesTo).not.toContain('iam.service');
   }
 });
 
@@ -409,7 +414,7 @@ it('can only bring up a node whose systemd does not answer: the last snapshot no
   const world = healthyWorld(inventoryOf(3), NOW);
   world.look(NOW, node, { 'novanet.service': { load: 'masked' } });
   const failure = { kind: 'no-systemd', detail: 'rescue mode', remedy: 'bring it up' } as const;
-  world.link(NOW, node, { state: 'failed', sinceMs: NOW, failure });
+  world.connection(NOW, node, { state: 'failed', sinceMs: NOW, failure });
   const planned = (verb: Verb, target: ActionTarget): Plan =>
     planAction({
       verb,

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
-import type { WrittenCheck } from '../../../../src/config/topology/schema.ts';
+import type { CheckDefinition } from '../../../../src/config/topology/schema.ts';
 import { startWarning } from '../../../../src/diagnose/steps/start-warnings.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
@@ -41,10 +41,15 @@ const answering =
     const json = Object.fromEntries(
       fieldsOf(spec).flatMap(({ name }) => (name in said ? [[name, said[name] ?? null]] : [])),
     );
-    return { ok: true, atMs, phases: { totalMs: 4 }, answer: { kind: 'http', status: 200, body: '', json } };
+    return {
+      ok: true,
+      atMs,
+      phases: { totalMs: 4 },
+      response: { kind: 'http', status: 200, body: '', json },
+    };
   };
 
-const groupOf = (checks: readonly WrittenCheck[], members: Members, quorum: object = {}): World => {
+const groupOf = (checks: readonly CheckDefinition[], members: Members, quorum: object = {}): World => {
   const services = [{ name: 'db', unit: 'db.service', quorum, checks }];
   const topology = topologyOf(stringify({ name: 'x', services }));
   return rounds(worldOf(members.length, undefined, topology), 7, answering(members));
@@ -72,40 +77,52 @@ const member = (hasLeader: number, isLeader: number, size = 3): Values => ({
   health: String(hasLeader === 1),
   [SIZE]: size,
 });
-const [leader, follower, candidate] = [member(1, 1), member(1, 0), member(0, 0)];
+const leader = member(1, 1);
+const follower = member(1, 0);
+const candidate = member(0, 0);
 const withoutSize = etcd.checks.filter(({ id }) => id !== 'members');
 const PORT = [{ id: 'port', kind: 'tcp', port: 2379 }] as const;
 const PAGE = [{ id: 'health', kind: 'http', port: 2379, path: '/health' }] as const;
 
 describe('a yes is enough', () => {
   it.each(['node01', 'node02'])('to restart %s of three sound members', (node) => {
-    expect(plan(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty('typed');
-    expect(plan(groupOf(withoutSize, [leader, follower, follower]), node)).not.toHaveProperty('typed');
-    expect(plan(groupOf(PAGE, [{}, {}, {}]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty(
+      'confirmationText',
+    );
+    expect(plan(groupOf(withoutSize, [leader, follower, follower]), node)).not.toHaveProperty(
+      'confirmationText',
+    );
+    expect(plan(groupOf(PAGE, [{}, {}, {}]), node)).not.toHaveProperty('confirmationText');
   });
 
   it.each(['node01', 'node02'])('to restart %s while the quorum is lost', (node) => {
-    expect(plan(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty('typed');
-    expect(plan(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty('typed');
-    expect(plan(groupOf(PORT, [{}, undefined, undefined]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty(
+      'confirmationText',
+    );
+    expect(plan(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty(
+      'confirmationText',
+    );
+    expect(plan(groupOf(PORT, [{}, undefined, undefined]), node)).not.toHaveProperty('confirmationText');
   });
 
   it('to restart the member that is cut off', () => {
-    expect(plan(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty('typed');
+    expect(plan(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty(
+      'confirmationText',
+    );
   });
 
   it('beside a node that never answered, if the group tells its size or can spare another vote', () => {
     expect(plan(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower])))).not.toHaveProperty(
-      'typed',
+      'confirmationText',
     );
     const five = groupOf(withoutSize, [leader, follower, follower, follower, follower]);
-    expect(plan(withEmptyNode(five))).not.toHaveProperty('typed');
+    expect(plan(withEmptyNode(five))).not.toHaveProperty('confirmationText');
   });
 
   it('beside a node that answers and runs nothing', () => {
     const world = withEmptyNode(groupOf(withoutSize, [leader, follower, follower]));
     const units = new Map([['node09', { atMs: world.nowMs, units: [] }]]);
-    expect(plan({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty('typed');
+    expect(plan({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty('confirmationText');
   });
 });
 
@@ -114,7 +131,7 @@ describe('a member has no vote', () => {
 
   it('while it is cut off from its peers', () => {
     const world = groupOf(etcd.checks, [leader, follower, candidate]);
-    expect(judged(world).services.get('db')?.quorum).toMatchObject({ votes: 2, standing: 'held' });
+    expect(judged(world).services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
     expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
     expect(rollout(world).steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node02', 'node01']);
   });
@@ -123,9 +140,9 @@ describe('a member has no vote', () => {
     const one = (sealed: boolean, standby: boolean): Values => ({ sealed, '$.sealed': sealed, standby });
     const world = groupOf(vault.checks, [one(false, false), one(false, true), one(true, true)]);
     expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
-    expect(plan(world, 'node03')).not.toHaveProperty('typed');
+    expect(plan(world, 'node03')).not.toHaveProperty('confirmationText');
     const allSealed = groupOf(vault.checks, [one(true, true), one(true, true), one(true, true)]);
-    expect(judged(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, standing: 'lost' });
+    expect(judged(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, status: 'lost' });
   });
 
   it('once it was removed from its MongoDB replica set', () => {
@@ -148,8 +165,12 @@ describe('a member has no vote', () => {
 });
 
 describe('the guard assumes the worst', () => {
-  const doubtOf = ({ typed, risk, quorum: [forecast] }: Pick<Plan, 'typed' | 'risk' | 'quorum'>): string => {
-    expect({ typed, risk }).toEqual({ typed: 'db', risk: { kind: 'unknown-votes' } });
+  const doubtOf = ({
+    confirmationText,
+    risk,
+    quorum: [forecast],
+  }: Pick<Plan, 'confirmationText' | 'risk' | 'quorum'>): string => {
+    expect({ typed: confirmationText, risk }).toEqual({ typed: 'db', risk: { kind: 'unknown-votes' } });
     return forecast === undefined ? '' : forecastEntry(forecast).text;
   };
 
@@ -183,7 +204,7 @@ describe('the guard assumes the worst', () => {
     ];
     const world = groupOf(patroni.checks.slice(0, 1), members, { votes: 1 });
     expect(doubtOf(plan(world, 'node01'))).toContain('node02 may not vote');
-    expect(plan(world, 'node02')).not.toHaveProperty('typed');
+    expect(plan(world, 'node02')).not.toHaveProperty('confirmationText');
   });
 });
 
@@ -192,12 +213,14 @@ describe('a member that runs and tells no role, beside one that works and one th
 
   it('may hold the vote that keeps the leader', () => {
     const world = groupOf(etcd.checks, [leader, undefined, undefined]);
-    expect(plan(world)).not.toHaveProperty('typed');
-    expect(plan(running(world))).toMatchObject({ typed: 'db' });
+    expect(plan(world)).not.toHaveProperty('confirmationText');
+    expect(plan(running(world))).toMatchObject({ confirmationText: 'db' });
   });
 
   it.each(['node01', 'node02'])('makes a restart of %s a risk where only health tells', (node) => {
-    expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({ typed: 'db' });
+    expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({
+      confirmationText: 'db',
+    });
   });
 });
 
@@ -207,7 +230,7 @@ it('does not promise that a restart brings back the vote of a member whose certi
     target.node === 'node02' ? fail(atMs, 'tls-expired') : answering(members)(target, atMs),
   );
   const restart = plan(
-    seen(world, [{ kind: 'link', node: 'node02', link: { state: 'up', sinceMs: world.nowMs } }]),
+    seen(world, [{ kind: 'connection', node: 'node02', connection: { state: 'up', sinceMs: world.nowMs } }]),
   );
   expect(restart.refusals).toEqual([]);
   expect(restart.quorum.map((one) => forecastEntry(one).text)).toEqual([

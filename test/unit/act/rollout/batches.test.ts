@@ -8,7 +8,7 @@ import {
   totalsOf,
 } from '../../../../src/act/rollout/plan.ts';
 import type { Verb } from '../../../../src/model/action.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { FAILED, planOn, type Setup, settingsOf, smallCluster } from '../plan/small-cluster.ts';
 import { rolloutAt, targetOf } from './three-services.ts';
 
@@ -51,8 +51,8 @@ it.each<[string, Setup, boolean]>([
 });
 
 it('runs a custom command in turns, even on failed units', () => {
-  const own = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
-  expect(rollout(allFailed, 'run', BOTH, { own })).toMatchObject({ own, gated: true });
+  const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
+  expect(rollout(allFailed, 'run', BOTH, { customCommand })).toMatchObject({ customCommand, gated: true });
 });
 
 it.each<[string, string, Setup['units'], number]>([

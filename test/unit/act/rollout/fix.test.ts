@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import {
   dueFixStep,
   fixBaseline,
+  fixStepObstacle,
   hasOutageEnded,
   isRecovering,
-  whyNotNow,
 } from '../../../../src/act/rollout/fix.ts';
 import type { Plan } from '../../../../src/model/action.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
@@ -77,7 +77,7 @@ describe('the plan of a fix', () => {
 
   it('leaves out a step with a hazard, and the bring-up that would follow it', () => {
     const { observe, fix } = threeServices({ 'db@node02': FAILED, 'web@node03': FAILED });
-    observe([{ kind: 'unitSettings', node: 'node02', answer: [] }]);
+    observe([{ kind: 'unitSettings', node: 'node02', response: [] }]);
     expect(stepsOf(fix())).toEqual(['1 rerun web@node03']);
     expect(fix().leftOut).toEqual([
       { target: targetOf('db@node02'), why: expect.stringContaining('settings') },
@@ -106,15 +106,17 @@ describe('a confirmed step of a fix', () => {
     const { cluster, fix, poll } = threeServices(WEB);
     const first = fix().steps[0]?.plan as Plan;
     poll(faults);
-    expect(whyNotNow(cluster(), first)).toBe(why);
+    expect(fixStepObstacle(cluster(), first)).toBe(why);
   });
 
   it('names its own refusal, and not that of another step', () => {
     const { cluster, fix, poll, observe } = threeServices(WEB);
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
-    observe([{ kind: 'rights', node: 'node03', answer: { by: 'account', atMs: START, privilege: 'none' } }]);
-    expect(steps.map(({ plan }) => whyNotNow(cluster(), plan))).toEqual([
+    observe([
+      { kind: 'rights', node: 'node03', response: { by: 'account', atMs: START, privilege: 'none' } },
+    ]);
+    expect(steps.map(({ plan }) => fixStepObstacle(cluster(), plan))).toEqual([
       'not needed at present',
       expect.stringContaining('node03'),
     ]);
@@ -144,11 +146,11 @@ describe('a confirmed step of a fix', () => {
     ['queued', { 'app@node02': QUEUED }, ['app.service']],
     ['stopped', { 'app@node02': STOPPED }, []],
     ['running', {}, []],
-  ])('covers a stopped dependant only if that is queued by now: %s', (_, app, takesAlong) => {
+  ])('covers a stopped dependant only if that is queued by now: %s', (_, app, propagatesTo) => {
     const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
     const { steps } = rolloutAt(fix());
     poll({ 'db@node02': RETRYING, ...app });
-    expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', takesAlong });
+    expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', propagatesTo });
   });
 
   it('brings up only the units that are still down', () => {
@@ -177,7 +179,7 @@ describe('the outage', () => {
 
   it('has not ended while the answers are old, or the cluster as a whole is down', () => {
     const cluster = threeServices().cluster();
-    expect(hasOutageEnded({ ...cluster, oldMs: 30_000 }, [])).toBe(false);
+    expect(hasOutageEnded({ ...cluster, oldestOutdatedAgeMs: 30_000 }, [])).toBe(false);
     expect(hasOutageEnded({ ...cluster, verdict: 'down' }, [])).toBe(false);
   });
 

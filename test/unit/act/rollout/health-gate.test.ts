@@ -97,9 +97,9 @@ describe('the gate between two batches', () => {
       ({ target }) => target.spec.kind === 'https' && target.spec.json && !down.includes(target.instance),
     );
     const answers = checks.flatMap(({ target, last }): Observation[] => {
-      if (last?.answer?.kind !== 'http' || last.answer.json?.raft === undefined) return [];
+      if (last?.response?.kind !== 'http' || last.response.json?.raft === undefined) return [];
       const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
-      const result = { ...last, ok: false, failure, answer: { ...last.answer, status: 503 } } as const;
+      const result = { ...last, ok: false, failure, response: { ...last.response, status: 503 } } as const;
       return [{ kind: 'probe', check: target.id, result }];
     });
     expect(answers.length).toBeGreaterThan(0);
@@ -175,14 +175,14 @@ describe('the gate between two batches', () => {
     }
     const gate = sight(world, baseline, NOW, [], ['node02']);
     expect(gate).toMatch(/^waiting for iam on node02: starting/u);
-    const others = { ...baseline, trouble: new Set(['iam@node02']) };
+    const others = { ...baseline, problem: new Set(['iam@node02']) };
     expect(sight(world, others, NOW, [], ['node01'])).toBeUndefined();
   });
 
   it('waits for ssh to the nodes of the next batch only', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
-    world.link(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
+    world.connection(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
     expect(sight(world, baseline, NOW, NODES)).toEqual('waiting for ssh to node03');
     expect(sight(world, baseline, NOW, ['node02'])).toBeUndefined();
   });

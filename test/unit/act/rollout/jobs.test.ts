@@ -1,6 +1,6 @@
 /** Tests rollouts whose steps are the jobs of timers. */
 import { expect, it } from 'vitest';
-import { turnOf } from '../../../../src/act/plan/turn.ts';
+import { resolveConflicts } from '../../../../src/act/plan/conflicts.ts';
 import { conflictingRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Action, Plan } from '../../../../src/model/action.ts';
 import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
@@ -38,7 +38,7 @@ it('stops watching a job after an abort, but not after a pause', async () => {
       }
     },
   });
-  expect((await cluster.rollouts.execute(withJobs(cluster.plan()))).words).toMatch(/^aborted; none done/u);
+  expect((await cluster.rollouts.execute(withJobs(cluster.plan()))).message).toMatch(/^aborted; none done/u);
   expect(aborted).toEqual([false, true]);
 });
 
@@ -48,7 +48,7 @@ it.each([
   [2, 'iam', 1],
 ])('with %i jobs among 3 steps, gives a rollout of %s %i refusals', (count, service, refusals) => {
   const plan = withJobs(rolling({ nodes: 3 }).plan(), count);
-  const running: Rollout = { id: '1', plan, state: 'running', steps: [], startedAtMs: 0, words: '' };
+  const running: Rollout = { id: '1', plan, state: 'running', steps: [], startedAtMs: 0, message: '' };
   expect(conflictingRollout([{ kind: 'instance', service, node: 'node02' }], [running])).toHaveLength(
     refusals,
   );
@@ -57,7 +57,18 @@ it.each([
 it.each([true, false])('queues an action behind a watched one only if that is no job (job: %s)', (isJob) => {
   const cluster = rolling({ nodes: 3 });
   const plan = { ...(cluster.plan().steps[0]?.plan as Plan), isJob };
-  const watched: Action = { id: '1', plan, phase: 'watching', hasReturned: true, startedAtMs: 0, words: '' };
-  const { behind } = turnOf({ cluster: cluster.world.cluster(), running: [watched] }, plan, () => ({}));
+  const watched: Action = {
+    id: '1',
+    plan,
+    phase: 'watching',
+    hasReturned: true,
+    startedAtMs: 0,
+    message: '',
+  };
+  const { behind } = resolveConflicts(
+    { cluster: cluster.world.cluster(), running: [watched] },
+    plan,
+    () => ({}),
+  );
   expect(behind).toEqual(isJob ? [] : [watched]);
 });

@@ -3,7 +3,7 @@ import { planRollout, type RolloutInput, TARGETS_MAX } from '../../../../src/act
 import type { ActionTarget } from '../../../../src/model/action.ts';
 import { type InstanceId, instanceId } from '../../../../src/model/inventory.ts';
 import type { RolloutPlan } from '../../../../src/model/rollout.ts';
-import { entriesOf } from '../../../../src/views/confirm/confirm-entries.ts';
+import { planEntries } from '../../../../src/views/confirm/confirm-entries.ts';
 import { instanceTarget } from '../../../helpers/plan-restart.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 import { splitBrain } from '../../../helpers/split-brain.ts';
@@ -66,7 +66,7 @@ describe('the order of a rollout', () => {
     const { world, down } = withoutChainfire(3);
     const plan = planned(world, down);
     expect(plan).toMatchObject({ gated: true });
-    expect(plan.typed).toBeUndefined();
+    expect(plan.confirmationText).toBeUndefined();
   });
 
   it('has members that are down first, because their restart takes no vote', () => {
@@ -83,7 +83,7 @@ describe('the order of a rollout', () => {
     expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.steps.map(({ role }) => role)).toEqual(['alone', 'follower', 'leader']);
     expect(plan.why).toBe('the isolated leader before the others, the leader last');
-    const said = entriesOf(
+    const said = planEntries(
       { plan },
       { ...sampleStore('healthy').getState(), topology, cluster, facts: world.facts() },
       'full',
@@ -115,16 +115,16 @@ describe('the impact of a rollout', () => {
         { service: 'flaredb', now: 3, during: 2, breaks: false },
       ],
     );
-    expect(plan).not.toHaveProperty('typed');
+    expect(plan).not.toHaveProperty('confirmationText');
   });
 
   it('counts all members of a batch as away at once', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = planned(world, allOf(world, 'chainfire'), { batch: 2 });
     expect(plan.quorum[0]).toMatchObject({ during: 1, breaks: true });
-    expect(plan.typed).toBe('chainfire');
+    expect(plan.confirmationText).toBe('chainfire');
     const five = healthyWorld(inventoryOf(5), NOW);
-    expect(planned(five, allOf(five, 'chainfire'), { batch: 2 })).not.toHaveProperty('typed');
+    expect(planned(five, allOf(five, 'chainfire'), { batch: 2 })).not.toHaveProperty('confirmationText');
   });
 
   it('counts all stopped members as away together, and requires a typed name for each step', () => {
@@ -133,12 +133,16 @@ describe('the impact of a rollout', () => {
     const plan = planned(world, allOf(world, 'chainfire'), { verb: 'stop' });
     expect(plan).toMatchObject({
       gated: false,
-      typed: 'chainfire',
+      confirmationText: 'chainfire',
       risk: { kind: 'quorum' },
       refusals: [],
     });
     expect(plan.quorum[0]).toMatchObject({ now: 3, during: 0, after: 0 });
-    expect(plan.steps.map((step) => step.plan.typed)).toEqual(['chainfire', 'chainfire', 'chainfire']);
+    expect(plan.steps.map((step) => step.plan.confirmationText)).toEqual([
+      'chainfire',
+      'chainfire',
+      'chainfire',
+    ]);
     // Each step is checked against this risk when it runs: it was confirmed with the others stopped.
     expect(plan.steps.map((step) => step.plan.risk?.kind)).toEqual(['quorum', 'quorum', 'quorum']);
     expect(nodes(plan).at(-1)).toBe('node01');
@@ -165,7 +169,8 @@ describe('the impact of a rollout', () => {
       const { risk } = planned(world, instances, { verb: 'stop' });
       return risk?.kind === 'capability' ? risk.titles : [];
     };
-    const [one, other] = [titles('novanet@node01'), titles('lightningstor@node01')];
+    const one = titles('novanet@node01');
+    const other = titles('lightningstor@node01');
     expect(one).not.toEqual([]);
     expect(other.filter((title) => !one.includes(title))).not.toEqual([]);
     expect(titles('novanet@node01', 'lightningstor@node01')).toEqual(
@@ -178,7 +183,7 @@ describe('the impact of a rollout', () => {
     const plan = planned(world, ['chainfire@node02', 'chainfire@node03']);
     expect(nodes(plan)).toEqual(['node03', 'node02']);
     expect(plan.steps[1]?.plan.quorum[0]).toMatchObject({ now: 3, during: 2, breaks: false });
-    expect(planned(world, ['chainfire@node02']).typed).toBe('chainfire');
+    expect(planned(world, ['chainfire@node02']).confirmationText).toBe('chainfire');
   });
 
   it('includes the votes after the whole rollout, not after its worst step', () => {
@@ -211,7 +216,7 @@ describe('the impact of a rollout', () => {
   it('requires a typed name when the rollout does not restart the member that is down', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
     const plan = planned(world, ['chainfire@node01', 'chainfire@node02']);
-    expect(plan.typed).toBe('chainfire');
+    expect(plan.confirmationText).toBe('chainfire');
     expect(plan.users).not.toEqual([]);
   });
 });
@@ -219,7 +224,7 @@ describe('the impact of a rollout', () => {
 describe('the refusal of a rollout', () => {
   it('has the reason of a step that is refused', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.link(NOW, 'node03', { state: 'none' });
+    world.connection(NOW, 'node03', { state: 'none' });
     expect(planned(world, allOf(world, 'fiberlb')).refusals).toEqual([
       'there is no ssh connection to node03 yet',
     ]);
@@ -228,7 +233,7 @@ describe('the refusal of a rollout', () => {
   it('names another rollout that still runs on the same node', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = planned(world, ['fiberlb@node02', 'iam@node02']);
-    const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, words: '' } as const;
+    const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, message: '' } as const;
     expect(
       planned(world, ['chainfire@node01', 'chainfire@node02'], { rollouts: [running] }).refusals,
     ).toEqual([expect.stringContaining(plan.name)]);
@@ -264,7 +269,7 @@ describe('the targets that a rollout leaves out', () => {
 
   it('are those that cannot be acted on, when the steps do not wait for each other', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.link(NOW, 'node03', { state: 'none' });
+    world.connection(NOW, 'node03', { state: 'none' });
     world.look(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });
     const plan = planned(world, [], {
       verb: 'bring-up',

@@ -12,7 +12,7 @@ const unprovedOn = (nodes: readonly string[]): Cluster => {
   const instances = new Map(cluster.instances);
   for (const one of instances.values()) {
     if (one.replica && nodes.includes(one.node))
-      instances.set(one.id, { ...one, replica: { ...one.replica, standing: 'unproved' } });
+      instances.set(one.id, { ...one, replica: { ...one.replica, status: 'unproved' } });
   }
   return { ...cluster, instances };
 };

@@ -1,6 +1,6 @@
 /** Simulates a cluster for rollouts: restarts take votes and return them, leaders move, and polls are judged. */
 
-import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import { createRollouts, type Rollouts } from '../../../../src/act/rollout/run.ts';
@@ -96,7 +96,8 @@ export const rolling = ({
     startedAtMs: nowMs,
     endedAtMs: nowMs,
     outcome: end,
-    words: end === 'succeeded' ? 'recovered in 6 s' : 'restarted, but not healthy after 30 s: down, refused',
+    message:
+      end === 'succeeded' ? 'recovered in 6 s' : 'restarted, but not healthy after 30 s: down, refused',
   });
   const breathe = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   let awaitsFirstPoll = false;
@@ -112,7 +113,7 @@ export const rolling = ({
         look();
       });
     },
-    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
     audit: {
       write: async (record) => {
         records.push(record);

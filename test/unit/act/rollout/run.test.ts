@@ -24,7 +24,7 @@ describe('a rolling restart', () => {
     const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
     expect(ended.state).toBe('done');
-    expect(ended.words).toMatch(/^3 of 3 done in 0:\d\d$/u);
+    expect(ended.message).toMatch(/^3 of 3 done in 0:\d\d$/u);
     expect(cluster.rollouts.running()).toEqual([]);
   });
 
@@ -53,7 +53,7 @@ describe('a rolling restart', () => {
     const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03']);
     expect(ended.state).toBe('stopped');
-    expect(ended.words).toBe(
+    expect(ended.message).toBe(
       'stopped after a failure; done node02; node03: restarted, but not healthy after 30 s: down, refused; not started node01 (leader)',
     );
     expect(ended.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
@@ -113,7 +113,7 @@ describe('a rolling restart', () => {
     });
     const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended.state).toBe('stopped');
-    expect(ended.words).toContain(cluster.told.findLast(({ state }) => state === 'gate')?.words);
+    expect(ended.message).toContain(cluster.told.findLast(({ state }) => state === 'gate')?.message);
     expect(cluster.restarted).toEqual(['node02']);
   });
 
@@ -122,7 +122,7 @@ describe('a rolling restart', () => {
     const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended).toMatchObject({
       state: 'stopped',
-      words: 'nothing ran: read-only: nothing is changed from this console',
+      message: 'nothing ran: read-only: nothing is changed from this console',
     });
     expect(cluster.restarted).toEqual([]);
     expect(cluster.records).toEqual([]);
@@ -135,7 +135,7 @@ describe('a rolling restart', () => {
     const targets = ['chainfire@node02', 'chainfire@node03', 'chainfire@node01'];
     expect(cluster.records).toMatchObject([
       { phase: 'rollout-begin', ...common, targets },
-      { phase: 'rollout-end', ...common, targets, outcome: 'done', words: ended.words },
+      { phase: 'rollout-end', ...common, targets, outcome: 'done', message: ended.message },
     ]);
   });
 });
@@ -174,7 +174,7 @@ describe('the end of a rollout that cannot be audited', () => {
           : { ok: true },
     });
     const ended = await cluster.rollouts.execute(cluster.plan());
-    expect(ended.words).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
+    expect(ended.message).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
     expect(cluster.told.at(-1)).toEqual(ended);
   });
 });
@@ -220,7 +220,7 @@ describe('a running rollout', () => {
     const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
     const done = cluster.rollouts.execute(cluster.plan());
     const paused = await until(cluster, ({ state }) => state === 'paused');
-    expect(paused).toMatchObject({ words: 'paused; node03 next', asked: 'pause' });
+    expect(paused).toMatchObject({ message: 'paused; node03 next', pendingRequest: 'pause' });
     for (let looks = 0; looks < 5; looks += 1) cluster.look();
     expect(cluster.restarted).toEqual(['node02']);
     cluster.rollouts.steer(id(), 'resume');
@@ -294,7 +294,7 @@ describe('a rolling restart of any group', () => {
             },
           });
           const plan = cluster.plan();
-          fc.pre(plan.typed === undefined && plan.refusals.length === 0);
+          fc.pre(plan.confirmationText === undefined && plan.refusals.length === 0);
           const ended = await cluster.rollouts.execute(plan);
           expect(['done', 'stopped']).toContain(ended.state);
         },

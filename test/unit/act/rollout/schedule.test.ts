@@ -1,12 +1,12 @@
 /** Tests when the steps of a rollout begin. Each test ends the steps and polls the cluster by hand. */
 import { describe, expect, it } from 'vitest';
-import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import { RECOVERING } from '../../../../src/act/plan/rollout-text.ts';
 import { createRollouts } from '../../../../src/act/rollout/run.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { ActionOutcome } from '../../../../src/model/action.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
 import {
   endedAction,
@@ -47,7 +47,7 @@ const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true,
       ...systemClock,
       now: () => world.now() + 1,
       monotonic: world.now,
-      served: elapsed,
+      activeMs: elapsed,
       every: () => () => {},
     },
     audit: {
@@ -81,7 +81,7 @@ const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true,
     polled,
     wait,
     running: () => [...running.keys()],
-    status: () => `${reports.at(-1)?.state}: ${reports.at(-1)?.words}`,
+    status: () => `${reports.at(-1)?.state}: ${reports.at(-1)?.message}`,
     poll: (faults?: Faults) => {
       world.poll(faults);
       return wait(0);
@@ -287,8 +287,12 @@ describe('a rollout without gates', () => {
 describe('a confirmed plan', () => {
   it('does not run without its audit record', async () => {
     const world = threeServices();
-    const rollout = await begin(world, { ...world.plan('restart', WEBS), own: REBOOT }, { canAudit: false });
-    expect(rollout.records).toMatchObject([{ phase: 'rollout-begin', own: 'reboot' }]);
+    const rollout = await begin(
+      world,
+      { ...world.plan('restart', WEBS), customCommand: REBOOT },
+      { canAudit: false },
+    );
+    expect(rollout.records).toMatchObject([{ phase: 'rollout-begin', customCommand: 'reboot' }]);
     expect([rollout.status(), rollout.running()]).toEqual([
       'stopped: nothing ran: the disk is full – free space',
       [],

@@ -11,10 +11,10 @@ import {
 import {
   doneSummary,
   notFixedText,
-  passedOverText,
+  skippedStepsText,
   stoppedSummary,
 } from '../../../../src/act/rollout/summary.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
 import { FAILED, rolloutAt, targetOf, threeServices } from './three-services.ts';
 
@@ -34,7 +34,9 @@ describe('the name of a rollout', () => {
     expect(rolloutName(restart)).toBe('restart the marked');
     expect(rolloutName(ofJobs(restart))).toBe('run the marked');
     expect(rolloutName(ofJobs(threeServices(TWO_FAILED).fix()))).toBe('fix the cluster');
-    expect(rolloutName({ ...restart, verb: 'run', own: REBOOT, name: 'reboot all' })).toBe('reboot all');
+    expect(rolloutName({ ...restart, verb: 'run', customCommand: REBOOT, name: 'reboot all' })).toBe(
+      'reboot all',
+    );
   });
 
   it('counts the targets only if some but not all are left out', () => {
@@ -59,11 +61,15 @@ describe('the progress of a rollout', () => {
     ['working on node02', ['failed', 'running'], {}],
     ['working on node01, node02, node03', ['running', 'running', 'running'], {}],
     ['working on 4 steps', ['running', 'running', 'running', 'running'], {}],
-    ['working on node01, then pausing', ['running'], { asked: 'pause' }],
-    ['working on node01, then stopping; a remark', ['running'], { asked: 'abort', words: 'a remark' }],
-    ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', words: 'waiting' }],
-    [RECOVERING, ['succeeded'], { state: 'gate', words: RECOVERING }],
-    ['paused', ['succeeded'], { state: 'paused', words: 'paused' }],
+    ['working on node01, then pausing', ['running'], { pendingRequest: 'pause' }],
+    [
+      'working on node01, then stopping; a remark',
+      ['running'],
+      { pendingRequest: 'abort', message: 'a remark' },
+    ],
+    ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', message: 'waiting' }],
+    [RECOVERING, ['succeeded'], { state: 'gate', message: RECOVERING }],
+    ['paused', ['succeeded'], { state: 'paused', message: 'paused' }],
   ])('is "%s"', (text, progress, more) => {
     const rollout = { ...rolloutAt(restart, ...progress), ...more };
     expect(rolloutText(rollout)).toBe(text);
@@ -86,8 +92,8 @@ describe('the progress of a rollout', () => {
 
   it('is that of the action if there is only one', () => {
     const plan = six.plan('restart', ['web@node01']);
-    expect(rolloutText({ ...rolloutAt(plan, 'refused'), words: 'no ssh' })).toBe('refused: no ssh');
-    expect(rolloutText({ ...rolloutAt(plan, 'failed'), words: 'exit 1' })).toBe('exit 1');
+    expect(rolloutText({ ...rolloutAt(plan, 'refused'), message: 'no ssh' })).toBe('refused: no ssh');
+    expect(rolloutText({ ...rolloutAt(plan, 'failed'), message: 'exit 1' })).toBe('exit 1');
   });
 });
 
@@ -107,7 +113,7 @@ describe('the summary of a rollout', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutAt({ ...fix(), leftOut }, 'succeeded');
-    expect(passedOverText(rollout, rollout.steps, cluster())).toBe('');
+    expect(skippedStepsText(rollout, rollout.steps, cluster())).toBe('');
     poll();
     expect(stoppedSummary('aborted', rollout, cluster())).toBe(
       'aborted; done restart web@node02; not started restart web@node03 (no longer needed); left out app@node01 (no ssh)',

@@ -78,7 +78,7 @@ export const threeServices = (initial: Faults = {}, nodes = 3) => {
   };
   world = seen(
     world,
-    names.map((node) => ({ kind: 'link', node, link: { state: 'up', sinceMs: START } })),
+    names.map((node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } })),
   );
   poll(initial);
   const cluster = () => world.previous ?? judged(world);
@@ -88,7 +88,9 @@ export const threeServices = (initial: Faults = {}, nodes = 3) => {
     observe,
     losePower: (node: string): void => {
       const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
-      world = seen(world, [{ kind: 'link', node, link: { state: 'failed', sinceMs: world.nowMs, failure } }]);
+      world = seen(world, [
+        { kind: 'connection', node, connection: { state: 'failed', sinceMs: world.nowMs, failure } },
+      ]);
       world = rounds(world, 5, (target, atMs) => (target.node === node ? fail(atMs, 'timeout') : undefined));
     },
     now: () => world.nowMs,
@@ -99,7 +101,7 @@ export const threeServices = (initial: Faults = {}, nodes = 3) => {
         {
           kind: 'traffic',
           node: 'node01',
-          answer: [{ ...usual, failures: [], workingPaths: [], ...traffic }],
+          response: [{ ...usual, failures: [], workingPaths: [], ...traffic }],
         },
       ]);
     },
@@ -121,7 +123,7 @@ export type ThreeServices = ReturnType<typeof threeServices>;
 /** An access log in which a fifth of the requests have failed until `lastMs`. */
 export const failingUntil = (lastMs: number): Partial<UnitTraffic> => ({
   failedShare: 0.2,
-  failures: [{ path: '/pay', outcome: '502', count: 20, sinceMs: START, lastMs, standing: 'new' }],
+  failures: [{ path: '/pay', outcome: '502', count: 20, sinceMs: START, lastMs, novelty: 'new' }],
 });
 
 export const endedAction = (plan: Plan, outcome: ActionOutcome): Action => ({
@@ -130,7 +132,7 @@ export const endedAction = (plan: Plan, outcome: ActionOutcome): Action => ({
   phase: 'done',
   startedAtMs: START,
   outcome,
-  words: outcome,
+  message: outcome,
 });
 
 /** Returns a rollout whose first steps are running or have these outcomes. All other steps wait. */
@@ -143,5 +145,5 @@ export const rolloutAt = (
     if (state === undefined || state === 'running') return { ...step, state: state ?? 'waiting' };
     return { ...step, state: 'ended', action: endedAction(step.plan, state) };
   });
-  return { id: 'rollout', plan, steps, state: 'running', startedAtMs: START, words: '' };
+  return { id: 'rollout', plan, steps, state: 'running', startedAtMs: START, message: '' };
 };

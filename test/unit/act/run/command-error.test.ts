@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { failureSummary } from '../../../../src/act/run/command-error.ts';
-import { REBOOT } from '../../../../src/model/actions/own-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
@@ -106,6 +106,6 @@ it.each([
   ['systemctl reboot', 'Operation denied due to active block inhibitor', /– wait for the work/u],
 ])('points to inhibitors when "%s" fails with "%s"', (line, error, remedy) => {
   const command = line.split(' ');
-  const plan = { ...planOf('fiberlb@node01'), own: REBOOT, commands: [command] };
+  const plan = { ...planOf('fiberlb@node01'), customCommand: REBOOT, commands: [command] };
   expect(failureSummary(plan, command, 1, `Call to Reboot failed: ${error}`)).toMatch(remedy);
 });

@@ -1,11 +1,11 @@
 /** Tests which old answers a plan may not rely on. test/sim/act/new-answers.test.ts has the whole course of an action. */
 import { expect, it } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { checkWithNewAnswers } from '../../../../src/act/run/new-answers.ts';
+import { checkWithFreshResults } from '../../../../src/act/run/fresh-results.ts';
 import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { LinkState } from '../../../../src/model/observation.ts';
+import type { SshState } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
 import {
   fail,
@@ -21,15 +21,15 @@ import {
   worldOf,
 } from '../../diagnose/world.ts';
 
-const linked = (world: World, node: string, link: LinkState): World =>
-  seen(world, [{ kind: 'link', node, link }]);
+const linked = (world: World, node: string, connection: SshState): World =>
+  seen(world, [{ kind: 'connection', node, connection }]);
 
 /** Plans a restart on node01 in `before`, confirms it with a plain yes, and returns the objections in `after`. */
 const objectionsTo = (service: string, before: World, after: World): Promise<readonly string[]> => {
   const target = { kind: 'instance', service, node: 'node01' } as const;
   const planIn = (cluster: Cluster) => planAction({ verb: 'restart', target, cluster, sudo: false });
   const plan = planIn(judged(before));
-  expect(plan.typed).toBeUndefined();
+  expect(plan.confirmationText).toBeUndefined();
   const cluster = judged(after);
   // Each reading of the served time is a minute later, so the members' time to answer is over at once.
   let servedMs = 0;
@@ -39,8 +39,8 @@ const objectionsTo = (service: string, before: World, after: World): Promise<rea
   };
   const clock = { now: () => cluster.atMs, monotonic: () => 0, served, every: () => () => {} };
   const options = { clock, cluster: () => cluster, subscribe: () => () => {}, pollNow: () => {} };
-  const objections = (now: Cluster) => changedSince(plan, planIn(now), 0);
-  return checkWithNewAnswers(
+  const objections = (now: Cluster) => objectionsSinceConfirmation(plan, planIn(now), 0);
+  return checkWithFreshResults(
     options as unknown as RunnerOptions,
     plan,
     objections,

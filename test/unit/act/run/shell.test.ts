@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { AuditRecord } from '../../../../src/act/audit/model.ts';
+import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { type ChildEnd, createShells, type ShellsOptions } from '../../../../src/act/run/shell.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { ShellRoute } from '../../../../src/observe/ssh/types.ts';
 
-const way: ShellRoute = { ok: true, words: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
+const way: ShellRoute = { ok: true, argv: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
 
 /** Creates shells that list their audit records and child processes in order. */
 const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exited', code: 0 }) => {
@@ -20,13 +20,13 @@ const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exi
       },
     },
     cluster: 'test',
-    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
     readOnly: false,
     ...change,
   });
   const open = () =>
-    shells.open('node02', async (words, says) => {
-      happened.push({ words, says });
+    shells.open('node02', async (message, says) => {
+      happened.push({ message, says });
       nowMs += 72_000;
       return end;
     });
@@ -45,7 +45,7 @@ describe('a shell', () => {
     expect(await open()).toEqual({ text: 'shell on node02 ended (3) after 1:12', tone: 'info' });
     expect(happened).toMatchObject([
       { phase: 'intent', verb: 'shell', node: 'node02', commands: [['ssh', '-tt', '--', 'node02']] },
-      { words: ['ssh', '-tt', '--', 'node02'], says: expect.stringContaining('shell on node02') },
+      { message: ['ssh', '-tt', '--', 'node02'], says: expect.stringContaining('shell on node02') },
       { phase: 'outcome', outcome: 'ended', exitCode: 3, durationMs: 72_000 },
     ]);
     expect(happened[0]).toHaveProperty('id', (happened[2] as AuditRecord).id);
@@ -103,12 +103,12 @@ describe('a shell', () => {
       way,
       /^no shell on node02: ssh: not found$/,
     ],
-  ])('is reported as failed when it was ended by %s', async (_what, end, over, words) => {
+  ])('is reported as failed when it was ended by %s', async (_what, end, over, message) => {
     const { happened, open } = bench({ routeTo: () => over }, end);
     const notice = await open();
     expect(notice.tone).toBe('bad');
-    expect(notice.text).toMatch(words);
-    expect(happened.at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', words: notice.text });
+    expect(notice.text).toMatch(message);
+    expect(happened.at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', message: notice.text });
   });
 
   it('can end with exit code 255 without a lost connection', async () => {

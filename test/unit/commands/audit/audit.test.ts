@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
 import { readAudit } from '../../../../src/act/audit/read.ts';
-import { readRecentAudit, readWholeAudit } from '../../../../src/act/audit-file/read.ts';
+import { readFullAudit, readRecentAudit } from '../../../../src/act/audit-file/read.ts';
 import { auditJson, auditLines } from '../../../../src/commands/audit.ts';
 
 const cleanups: (() => void)[] = [];
@@ -45,9 +45,9 @@ describe('the audit reader', () => {
     writeFileSync(`${file}-20261121.gz`, gzipSync(line('a', 1)));
     for (const name of ['.lock', '.new', '.bak', 'x', '-prod', '-2', '-20261121.bz2'])
       writeFileSync(`${file}${name}`, line('no', 2));
-    const { entries, bad } = await readWholeAudit(file);
+    const { entries, invalidLineCount } = await readFullAudit(file);
     expect(entries.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd', 'e', 'f']);
-    expect(bad).toBe(0);
+    expect(invalidLineCount).toBe(0);
   });
 
   it.each([
@@ -68,13 +68,13 @@ describe('the audit reader', () => {
     writeFileSync(join(path, 'audit-2.jsonl'), line('other', 7));
     const text = line('ended', 9) + line('open', 10);
     writeFileSync(join(path, name), name.endsWith('.gz') ? gzipSync(text) : text);
-    const ids = async (read: typeof readWholeAudit): Promise<readonly string[]> =>
+    const ids = async (read: typeof readFullAudit): Promise<readonly string[]> =>
       (await read(file)).entries.map(({ id }) => id);
     // With logrotate's `nocreate`, the current file is missing until the next action.
     expect(await ids(readRecentAudit)).toEqual(['ended', 'open']);
     writeFileSync(file, line('ended', 11, { phase: 'outcome', outcome: 'succeeded' }) + line('new', 12));
     expect(await ids(readRecentAudit)).toEqual(['ended', 'open', 'new']);
-    expect(await ids(readWholeAudit)).toEqual(['ended', 'open', 'new']);
+    expect(await ids(readFullAudit)).toEqual(['ended', 'open', 'new']);
     const { entries } = await readRecentAudit(file);
     expect(entries.flatMap(({ id, end }) => (end === undefined ? [id] : []))).toEqual(['open', 'new']);
   });
@@ -95,8 +95,11 @@ describe('the audit reader', () => {
   });
 
   it('fails when there is no file, except when only recent actions are read', async () => {
-    await expect(readWholeAudit(join(directory(), 'audit.jsonl'))).rejects.toThrow('ENOENT');
-    expect(await readRecentAudit(join(directory(), 'audit.jsonl'))).toEqual({ entries: [], bad: 0 });
+    await expect(readFullAudit(join(directory(), 'audit.jsonl'))).rejects.toThrow('ENOENT');
+    expect(await readRecentAudit(join(directory(), 'audit.jsonl'))).toEqual({
+      entries: [],
+      invalidLineCount: 0,
+    });
   });
 
   it('reads only the newest records of a large file for recent actions', async () => {
@@ -108,10 +111,10 @@ describe('the audit reader', () => {
       line(`j${index}`, 40, { reason: 'x'.repeat(300) }),
     );
     writeFileSync(file, large.join(''));
-    const { entries, bad } = await readRecentAudit(file);
+    const { entries, invalidLineCount } = await readRecentAudit(file);
     expect(entries.at(-1)?.id).toBe('j3999');
     expect(entries.length).toBeLessThan(3000);
-    expect(bad).toBe(0);
+    expect(invalidLineCount).toBe(0);
   });
 });
 
@@ -120,8 +123,13 @@ describe('the audit output', () => {
     (
       line('a', 1, { reason: 'it leaks' }) +
       line('b', 2, { user: { name: 'root', sudoUser: 'alice' }, verb: 'bring-up', target: 'node02' }) +
-      line('a', 3, { phase: 'outcome', outcome: 'succeeded', words: 'recovered in 6 s', durationMs: 6400 }) +
-      line('c', 4, { phase: 'outcome', outcome: 'failed', words: 'exit 1: no', durationMs: 66_000 })
+      line('a', 3, {
+        phase: 'outcome',
+        outcome: 'succeeded',
+        message: 'recovered in 6 s',
+        durationMs: 6400,
+      }) +
+      line('c', 4, { phase: 'outcome', outcome: 'failed', message: 'exit 1: no', durationMs: 66_000 })
     ).split('\n'),
   );
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { NotA } from '../../../../src/commands/command-line/flags.ts';
+import { InvalidValue } from '../../../../src/commands/command-line/flags.ts';
 import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
 import { allFlags, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
 import { cases } from '../../../helpers/cases.ts';
@@ -11,15 +11,15 @@ const shownByPs = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8
 const AT_START = process.platform === 'linux' ? shownByPs() : undefined;
 
 const parsed = async (...argv: string[]) => {
-  const { name, flags, words } = await parseCommandLine(argv);
-  return { command: name, flags, words };
+  const { name, flags, args } = await parseCommandLine(argv);
+  return { command: name, flags, message: args };
 };
 const refused = (...argv: string[]): Promise<string> =>
   parseCommandLine(argv).then(() => 'accepted', refusalText);
 
 describe('the command line parser', () => {
   it('starts the console when there is no command', async () => {
-    expect(await parsed()).toEqual({ command: 'watch', flags: {}, words: [] });
+    expect(await parsed()).toEqual({ command: 'watch', flags: {}, message: [] });
     expect((await parsed('--read-only')).flags).toEqual({ 'read-only': true });
   });
 
@@ -27,10 +27,10 @@ describe('the command line parser', () => {
     expect(await parsed('status', '--json', '-c', 'a.yaml')).toEqual({
       command: 'status',
       flags: { json: true, config: 'a.yaml' },
-      words: [],
+      message: [],
     });
     expect((await parsed('demo', '--nodes=5')).flags).toEqual({ nodes: 5 });
-    expect((await parsed('logs', 'iam')).words).toEqual(['iam']);
+    expect((await parsed('logs', 'iam')).message).toEqual(['iam']);
   });
 
   it('finds the command behind flags and their values', async () => {
@@ -38,14 +38,14 @@ describe('the command line parser', () => {
     expect(await parsed('-c', 'status', 'status', '--json')).toEqual({
       command: 'status',
       flags: { config: 'status', json: true },
-      words: [],
+      message: [],
     });
     expect(await parsed('--config', 'status')).toEqual({
       command: 'watch',
       flags: { config: 'status' },
-      words: [],
+      message: [],
     });
-    expect((await parsed('--ascii', 'logs', 'iam')).words).toEqual(['iam']);
+    expect((await parsed('--ascii', 'logs', 'iam')).message).toEqual(['iam']);
     expect(await parsed('--verb', 'stop', 'audit')).toMatchObject({
       command: 'audit',
       flags: { verb: 'stop' },
@@ -67,7 +67,7 @@ describe('the command line parser', () => {
     expect(await parsed('log1', '--read-only', 'ops@db')).toEqual({
       command: 'watch',
       flags: { nodes: 'log1,ops@db', 'read-only': true },
-      words: [],
+      message: [],
     });
     expect((await parsed('status', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
     expect(await refused('mail')).toContain('If it is a node: plasmatop watch mail');
@@ -128,9 +128,9 @@ describe('the command line parser', () => {
   });
 
   it('collects the values of a repeatable flag, and any number of targets', async () => {
-    const { flags, words } = await parsed('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
+    const { flags, message } = await parsed('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
     expect(flags).toEqual({ node: ['a', 'b'], yes: true });
-    expect(words).toEqual(['iam', 'flaredb']);
+    expect(message).toEqual(['iam', 'flaredb']);
     expect((await parsed('restart', 'iam', '--node', 'a')).flags.node).toEqual(['a']);
     expect(await refused('restart', 'iam', '--node')).toContain('--node needs a value');
     expect(await refused('restart', 'iam', '--timeout', '1s', '--timeout', '2s')).toContain('is given twice');
@@ -160,14 +160,14 @@ describe('the command line parser', () => {
     );
     const some = fc.array(odd, { minLength: 1, maxLength: 3 });
     await fc.assert(
-      fc.asyncProperty(odd, some, some, fc.boolean(), async (reason, node, words, isApart) => {
+      fc.asyncProperty(odd, some, some, fc.boolean(), async (reason, node, message, isApart) => {
         const flag = (name: string, value: string): string[] =>
           isApart && !/^-./su.test(value) ? [`--${name}`, value] : [`--${name}=${value}`];
         const flags = [...flag('reason', reason), ...node.flatMap((one) => flag('node', one)), '--yes'];
-        expect(await parsed('restart', ...flags, '--', ...words)).toEqual({
+        expect(await parsed('restart', ...flags, '--', ...message)).toEqual({
           command: 'restart',
           flags: { reason, node, yes: true },
-          words,
+          message,
         });
       }),
       { numRuns: cases(1000) },
@@ -181,7 +181,8 @@ describe('the command line parser', () => {
         else {
           const value = type.read('007');
           const word = `--${name}=007`;
-          if (value instanceof NotA) expect(await refused(command, word)).toContain(`--${name} 007 is not`);
+          if (value instanceof InvalidValue)
+            expect(await refused(command, word)).toContain(`--${name} 007 is not`);
           else expect((await parsed(command, word)).flags).toEqual({ [name]: many ? [value] : value });
         }
       }

@@ -101,7 +101,9 @@ describe('an operator who does not look', () => {
     });
     const at = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>
       ({ ...state(atMs, 'down'), causes }) as unknown as Cluster;
-    const [first, soon, later] = [cause('a', 0), cause('b', 20_000), cause('c', 300_000)];
+    const first = cause('a', 0);
+    const soon = cause('b', 20_000);
+    const later = cause('c', 300_000);
     const states = [
       at(0, first),
       at(20_000, first, soon),

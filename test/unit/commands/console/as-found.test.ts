@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { App } from '../../../../src/app/app.ts';
 import type { CommandContext } from '../../../../src/commands/command.ts';
-import { showAsFound } from '../../../../src/commands/discover/find-services.ts';
+import { discoverInBackground } from '../../../../src/commands/discover/find-services.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { Config } from '../../../../src/config/types.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -22,7 +22,7 @@ const opened = () => {
   const reloaded: LoadedConfig[] = [];
   const app = {
     config: () => config,
-    links: { link: () => ({ runLine: async () => ({ ok: false }) }) },
+    connections: { connection: () => ({ runLine: async () => ({ ok: false }) }) },
     reload: (loaded: LoadedConfig) => reloaded.push(loaded),
     store: { getState: () => ({}) },
   } as unknown as App;
@@ -35,7 +35,7 @@ const opened = () => {
     env,
     home: '/',
   } as unknown as CommandContext;
-  onTestFinished(showAsFound(() => bad, context)(app).stop);
+  onTestFinished(discoverInBackground(() => bad, context)(app).stop);
   return { bad, reloaded };
 };
 

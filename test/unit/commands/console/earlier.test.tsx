@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { earlierActs, earlierTrouble } from '../../../../src/commands/console/earlier.ts';
+import { readEarlierActions, readLastIncident } from '../../../../src/commands/console/recent-history.ts';
 import { mount } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
@@ -30,7 +30,7 @@ const written = (id: string, time: string, outcome: string, more: object = {}): 
     phase: 'outcome',
     ts: `2026-11-23T${time}:14.000Z`,
     outcome,
-    words: `it ${outcome}`,
+    message: `it ${outcome}`,
   };
   return [intent, end].map((record) => `${JSON.stringify({ ...record, ...more })}\n`).join('');
 };
@@ -47,11 +47,11 @@ test('sees in the events view what was done in the last hours, by whom, and whet
     written('own', '12:10', 'succeeded'),
   ];
   writeFileSync(file, records.join(''));
-  const acts = await earlierActs(file, { cluster: 'prod', nodes: [] }, NOON);
+  const acts = await readEarlierActions(file, { cluster: 'prod', nodes: [] }, NOON);
   expect(acts.map(({ id }) => id)).toEqual(['second', 'first']);
 
   const store = sampleStore('healthy');
-  store.dispatch({ kind: 'loaded', data: { earlierActs: acts } });
+  store.dispatch({ kind: 'loaded', data: { earlierActions: acts } });
   store.dispatch({ kind: 'tick', nowMs: NOON });
   const text = mount(store).press('4', '/', 'mara', '\r', 'j');
   expect(text).toMatch(/09:30:00 .* restart +done, by mara.*\n❯09:10:00 .* restart +failed, by mara/u);
@@ -60,7 +60,7 @@ test('sees in the events view what was done in the last hours, by whom, and whet
 
 test('is told nothing where nothing was written', async () => {
   expect(
-    await earlierActs(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
+    await readEarlierActions(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
   ).toEqual([]);
-  expect(await earlierTrouble(join(directory, 'none'), new Map(), NOON)).toBeUndefined();
+  expect(await readLastIncident(join(directory, 'none'), new Map(), NOON)).toBeUndefined();
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { endNotices } from '../../../../src/commands/replay/player.ts';
+import { expireNotices } from '../../../../src/commands/replay/player.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
 beforeEach(() => {
@@ -11,7 +11,7 @@ afterEach(() => {
 
 it('removes each notice after some seconds, although no time passes in the past', () => {
   const store = sampleStore('healthy');
-  const end = endNotices(store);
+  const end = expireNotices(store);
   const notice = (): string | undefined => store.getState().ui.notice?.text;
   store.dispatch({ kind: 'notice', text: 'first', tone: 'info' });
   vi.advanceTimersByTime(4000);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pagerArgs, showInPager } from '../../../../src/commands/console/pager.ts';
-import type { ForegroundRun, Words } from '../../../../src/commands/console/run-in-foreground.ts';
+import type { ForegroundRun, ProgramArgv } from '../../../../src/commands/console/run-in-foreground.ts';
 
 describe('the pager command', () => {
   it.each([
@@ -31,33 +31,36 @@ describe('a text in the pager', () => {
     const after = (): void => {
       isGone = !existsSync(dirname(seen));
     };
-    const lender = {
-      run: async (words: Words, loan?: ForegroundRun) => {
+    const foregroundRunner = {
+      run: async (words: ProgramArgv, loan?: ForegroundRun) => {
         seen = words.at(-1) ?? '';
         expect(readFileSync(seen, 'utf8')).toBe('one\n');
         expect(statSync(seen).mode & 0o777).toBe(0o600);
         expect(statSync(dirname(seen)).mode & 0o777).toBe(0o700);
         expect(loan?.env).toEqual({ LESSSECURE: '1' });
         const ended = { kind: 'exited', code: 0 } as const;
-        await loan?.after?.(ended);
+        await loan?.onEnd?.(ended);
         return ended;
       },
     };
     const title = "../../$(id) ';rm -rf' a@b";
     expect(
-      await showInPager({ title, text: 'one\n' }, { lender, pager: 'less', runtimeDir, after }),
+      await showInPager(
+        { title, text: 'one\n' },
+        { foregroundRunner, pager: 'less', runtimeDir, onEnd: after },
+      ),
     ).toBeUndefined();
     expect(seen.slice(runtimeDir.length)).toMatch(/^\/plasmatop-page-\d+-\w+\/id-rm--rf-a@b$/);
     expect(isGone).toBe(true);
   });
 
   it('reports that its file cannot be written', async () => {
-    const lender = {
+    const foregroundRunner = {
       run: async () => ({ kind: 'exited', code: 0 }) as const,
     };
     const problem = await showInPager(
       { title: 't', text: '' },
-      { lender, pager: 'less', runtimeDir: '/nowhere', after: () => {} },
+      { foregroundRunner, pager: 'less', runtimeDir: '/nowhere', onEnd: () => {} },
     );
     expect(problem).toMatch(/^cannot write the text for the pager: no such file/);
   });

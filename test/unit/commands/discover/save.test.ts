@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { checkPlace, saveFile } from '../../../../src/commands/discover/save.ts';
+import { checkDestination, saveFile } from '../../../../src/commands/discover/save.ts';
 import { orRefusal } from '../../../helpers/refusal.ts';
 
 let directory = '';
@@ -43,10 +43,10 @@ it('keeps a configuration that is not valid', () => {
 it('replaces nothing without force, and leaves no draft', () => {
   const path = join(directory, 'new', 'plasmatop.yaml');
   expect(saveFile(path, 'mine', false)).toEqual([`wrote ${path}`]);
-  expect(orRefusal(() => checkPlace(path, false))).toMatch(/already exists\. .*--force/u);
+  expect(orRefusal(() => checkDestination(path, false))).toMatch(/already exists\. .*--force/u);
   expect(orRefusal(() => saveFile(path, 'other', false))).toContain('cannot be written');
   expect(orRefusal(() => saveFile(join(path, 'below.yaml'), 'other', true))).toContain('cannot be written');
-  expect(orRefusal(() => checkPlace(directory, true))).toContain('is not a regular file');
+  expect(orRefusal(() => checkDestination(directory, true))).toContain('is not a regular file');
   expect(read('new/plasmatop.yaml')).toBe('mine');
   expect(readdirSync(join(directory, 'new'))).toEqual(['plasmatop.yaml']);
 });

@@ -9,8 +9,8 @@ import {
   worstOf,
 } from '../../../../src/commands/doctor/check-result.ts';
 import { endpointResult } from '../../../../src/commands/doctor/endpoint.ts';
-import { sectionText, summaryText } from '../../../../src/commands/doctor/output.ts';
-import { unitResults } from '../../../../src/commands/doctor/units.ts';
+import { sectionText, summaryText } from '../../../../src/commands/doctor/format.ts';
+import { unitResults } from '../../../../src/commands/doctor/installed-units.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
@@ -41,7 +41,7 @@ describe('the units of a node', () => {
       unit('g.service', { load: 'unreadable', unitFile: undefined }),
       unit('user/h.service', { load: 'unreadable', unitFile: undefined }),
     ]);
-    expect(found.map(({ state, words, remedy }) => [state, words, remedy])).toEqual([
+    expect(found.map(({ state, message, remedy }) => [state, message, remedy])).toEqual([
       ['failed', 'not installed: b.service', 'install them, or leave them out with "services:" of node02'],
       ['failed', 'masked: c.service, e.service', 'ssh ops@node02 sudo systemctl unmask c.service e.service'],
       [
@@ -64,7 +64,7 @@ describe('the units of a node', () => {
 
   it('are ok when all of them are installed', () => {
     expect(unitResults(node, true, [unit('a.service'), unit('b.service')])).toEqual([
-      { check: 'units', state: 'ok', words: '2 of 2 are installed' },
+      { check: 'units', state: 'ok', message: '2 of 2 are installed' },
     ]);
   });
 });
@@ -129,7 +129,7 @@ describe('an endpoint', () => {
     ok: true,
     atMs: now,
     phases: { totalMs: 12 },
-    answer: { kind: 'http', status: 200, body: '', json },
+    response: { kind: 'http', status: 200, body: '', json },
     certificate: { subject: '', issuer: '', names: [], notBeforeMs: 0, notAfterMs },
   });
   const find = (result: ProbeResult) => endpointResult(target, result, now, 14 * day);
@@ -137,7 +137,7 @@ describe('an endpoint', () => {
   it('is ok, and shows how long its certificate is valid', () => {
     expect(find(answer(now + 30.5 * day))).toMatchObject({
       state: 'ok',
-      words: expect.stringContaining('certificate valid for 30 more days') as unknown,
+      message: expect.stringContaining('certificate valid for 30 more days') as unknown,
       ms: 12,
     });
   });
@@ -157,7 +157,7 @@ describe('an endpoint', () => {
     });
     expect(find(answer(now + 30 * day, { status: 'sick', raft: 'leader' }))).toMatchObject({
       state: 'warning',
-      words: expect.stringContaining('status sick') as unknown,
+      message: expect.stringContaining('status sick') as unknown,
     });
   });
 
@@ -169,7 +169,7 @@ describe('an endpoint', () => {
     ['status', 'plasmatop logs'],
   ] as const)('has a remedy when it fails with %s', (kind, remedy) => {
     const found = find({ ok: false, atMs: now, phases: { totalMs: 1 }, failure: { kind, detail: 'why' } });
-    expect(found).toMatchObject({ state: 'failed', words: expect.stringMatching(/: why$/) as unknown });
+    expect(found).toMatchObject({ state: 'failed', message: expect.stringMatching(/: why$/) as unknown });
     expect(found.remedy).toContain(remedy);
   });
 });

@@ -4,8 +4,8 @@ import { parse } from 'yaml';
 import { createExposition } from '../../../../src/commands/metrics/exposition.ts';
 import { METRICS, type Metric } from '../../../../src/commands/metrics/table.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { judge } from '../../../../src/diagnose/judge.ts';
-import { observe } from '../../../../src/facts/fold-facts.ts';
+import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
+import { applyObservations } from '../../../../src/facts/fold-facts.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import { readPrometheus, seriesValue } from '../../../helpers/prometheus-text.ts';
 import { answerOk, failed, NOW_MS, sampleInventory } from '../../../helpers/sample-cluster.ts';
@@ -28,14 +28,14 @@ describe('the exported metrics', () => {
     const families = await told(incident);
     const state = incident.state();
     expect(state.verdict).toBe('down');
-    for (const [name, { words, labels }] of Object.entries<Metric>(METRICS)) {
-      if (words === undefined) continue;
+    for (const [name, { states, labels }] of Object.entries<Metric>(METRICS)) {
+      if (states === undefined) continue;
       const { samples } = families.get(name) ?? { samples: [] };
       const last = labels.at(-1) ?? '';
       const sets = Map.groupBy(samples, (one) => JSON.stringify({ ...one.labels, [last]: undefined }));
       expect(sets.size).toBeGreaterThan(0);
       for (const set of sets.values()) {
-        expect(set.map((one) => one.labels[last])).toEqual(words);
+        expect(set.map((one) => one.labels[last])).toEqual(states);
         expect(
           set.reduce((sum, { value }) => sum + value, 0),
           JSON.stringify(set),
@@ -50,7 +50,7 @@ describe('the exported metrics', () => {
       expect(seriesValue(families, 'plasmatop_capability_state', labels)).toBe(1);
     }
     const service = 'chainfire';
-    expect(seriesValue(families, 'plasmatop_quorum_standing', { service, standing: 'lost' })).toBe(1);
+    expect(seriesValue(families, 'plasmatop_quorum_standing', { service, status: 'lost' })).toBe(1);
     expect(seriesValue(families, 'plasmatop_quorum_votes', { service })).toBe(1);
     expect(seriesValue(families, 'plasmatop_quorum_votes_needed', { service })).toBe(2);
     expect(seriesValue(families, 'plasmatop_quorum_leader_known', { service })).toBe(0);
@@ -109,8 +109,8 @@ describe('the exported metrics', () => {
       { kind: 'host', node: 'node01', host: { atMs: NOW_MS, fileSystems: [], clockMs: 0 } },
       { kind: 'host', node: 'node02', host: { atMs: NOW_MS, fileSystems: [full], clockMs: 60_000 } },
     ] as const;
-    const facts = observe(known.facts, hosts);
-    const cluster = judge({ ...known, facts, previous: known.cluster });
+    const facts = applyObservations(known.facts, hosts);
+    const cluster = evaluateCluster({ ...known, facts, previous: known.cluster });
     const inventory = sampleInventory(3);
     const exposition = createExposition({ version: '1.2.3', topology, inventory });
     const families = readPrometheus(await exposition.text({ ...known, facts, cluster }));
@@ -197,7 +197,7 @@ describe('the documentation of the metrics', () => {
       names += 1;
       for (const [, label = '', values = ''] of matchers.matchAll(/([a-z]+)=~?"([^"]*)"/gu)) {
         expect(metric?.labels, word).toContain(label);
-        const words = label === metric?.labels.at(-1) ? metric?.words : undefined;
+        const words = label === metric?.labels.at(-1) ? metric?.states : undefined;
         for (const value of values.split('|')) if (words !== undefined) expect(words, word).toContain(value);
       }
     }

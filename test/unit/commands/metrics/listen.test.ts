@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import {
   authority,
   DEFAULT_LISTEN,
+  explainListenError,
   isLoopback,
-  listenTrouble,
   parseListen,
 } from '../../../../src/commands/metrics/listen.ts';
 
@@ -42,7 +42,7 @@ describe('the listen address', () => {
 
   it('has a remedy for every error that prevents listening', () => {
     for (const code of ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'ENOTFOUND', 'EWHATEVER', undefined]) {
-      expect(listenTrouble({ host: '::1', port: 80 }, code)[1]).toContain('--listen');
+      expect(explainListenError({ host: '::1', port: 80 }, code)[1]).toContain('--listen');
     }
   });
 });

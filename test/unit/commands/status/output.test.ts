@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { statusJson } from '../../../../src/commands/status/json.ts';
-import { statusText } from '../../../../src/commands/status/output.ts';
+import { statusText } from '../../../../src/commands/status/text.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { pattern, twoLeaders } from '../../../helpers/screen-text.ts';
@@ -59,7 +59,7 @@ describe('the impact on users', () => {
       title: 'API logins',
       state: 'lost',
       because: ['iam'],
-      causes: [{ service: 'iam', words: 'down on all 3 nodes' }],
+      causes: [{ service: 'iam', message: 'down on all 3 nodes' }],
       mitigation: 'Cached tokens remain valid until they expire',
     });
     expect(lost.path).toMatchObject({
@@ -89,7 +89,7 @@ describe('next steps', () => {
     );
     expect(jsonOf(world).next).toMatchObject([
       {
-        words: 'check power and network of node02',
+        message: 'check power and network of node02',
         nodes: ['node02'],
         regains: [],
         lastResort: false,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Condition, ConditionState } from '../../../../src/commands/wait/conditions.ts';
-import { createChangeFilter } from '../../../../src/commands/wait/output.ts';
+import { createChangeFilter } from '../../../../src/commands/wait/writers.ts';
 
 const item = (state: ConditionState, more: Partial<Condition> = {}): Condition => ({
   what: 'unit',
@@ -8,7 +8,7 @@ const item = (state: ConditionState, more: Partial<Condition> = {}): Condition =
   name: 'iam',
   state,
   isMet: false,
-  words: '',
+  message: '',
   ...more,
 });
 
@@ -53,7 +53,8 @@ describe('the reported changes', () => {
   });
 
   test('include an unreachable node once the reason is known, and again when it answers', () => {
-    const node = (state: ConditionState, words: string) => item(state, { what: 'node', name: 'node', words });
+    const node = (state: ConditionState, message: string) =>
+      item(state, { what: 'node', name: 'node', message });
     expect(
       printedFor(
         { ...node('unseen', ''), isProvisional: true },

@@ -24,7 +24,7 @@ const configOf = (nodes: readonly ClusterNode[], enabled = true) => ({
     enabled,
     options: [],
     sudo: true,
-    sudoAsks: false,
+    sudoNeedsPassword: false,
     follow: true,
     checkRights: true,
     connectTimeoutMs: 1,

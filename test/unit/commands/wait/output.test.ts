@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../../src/commands/wait/conditions.ts';
-import { jsonWriter, textWriter, type WaitEnd } from '../../../../src/commands/wait/output.ts';
+import { jsonWriter, textWriter, type WaitEnd } from '../../../../src/commands/wait/writers.ts';
 import { worldOf } from '../../diagnose/world.ts';
 import { ready } from './goals.ts';
 
@@ -15,7 +15,7 @@ const starting: Condition = {
   unit: 'flaredb.service',
   state: 'starting',
   isMet: false,
-  words: '0:07 of about 0:15',
+  message: '0:07 of about 0:15',
   elapsedMs: 7000,
   expectedMs: 15_000,
 };
@@ -33,7 +33,7 @@ describe('text lines', () => {
       name: 'chainfire',
       state: 'held',
       isMet: true,
-      words: '3 of 3 votes, leader node01',
+      message: '3 of 3 votes, leader node01',
     };
     expect(text.change(quorum, AT_MS)).toBe(
       '09:41:07  -       chainfire quorum        held         3 of 3 votes, leader node01\n',
@@ -42,7 +42,7 @@ describe('text lines', () => {
 
   it('end with the outcome', () => {
     expect(endOf({ outcome: 'holds', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
-    expect(endOf({ heldBy: { name: 'chainfire', node: 'node03', words: 'exit 1' } })).toBe(
+    expect(endOf({ heldBy: { name: 'chainfire', node: 'node03', message: 'exit 1' } })).toBe(
       'timeout after 10:00: missing flaredb on node03 (starting 0:07 of about 0:15), blocked by chainfire on node03 (exit 1)\n',
     );
     const failed = {
@@ -50,7 +50,7 @@ describe('text lines', () => {
       unit: 'iam.service',
       name: 'iam',
       kind: 'failed',
-      words: 'exit 1',
+      message: 'exit 1',
       remedy: 'ssh node03 -- systemctl restart iam.service',
     } as const;
     expect(endOf({ outcome: 'failed', afterMs: 31_000, failed })).toBe(
@@ -60,13 +60,13 @@ describe('text lines', () => {
 
   it('name three of many missing units, and no blocking unit that is already the first', () => {
     const missing = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ ...starting, name }));
-    expect(endOf({ missing, heldBy: { name: 'a', node: 'node03', words: '' } })).toMatch(
+    expect(endOf({ missing, heldBy: { name: 'a', node: 'node03', message: '' } })).toMatch(
       /missing a on node03 .*, b on .*, c on node03 \([^)]*\) and 2 more\n$/,
     );
   });
 
   it('are one line each, whatever text they contain', () => {
-    const nasty = { ...starting, words: 'a\nb\u001b[31mc·' };
+    const nasty = { ...starting, message: 'a\nb\u001b[31mc·' };
     expect(text.change(nasty, AT_MS).match(/[\x00-\x1f]/gu)).toEqual(['\n']);
     expect(writerFor(true).change(nasty, AT_MS)).toMatch(/^[\x20-\x7e]+\n$/);
   });
@@ -86,7 +86,7 @@ describe('JSON lines', () => {
       unit: 'flaredb.service',
       state: 'starting',
       from: 'waiting',
-      words: '0:07 of about 0:15',
+      message: '0:07 of about 0:15',
       elapsedMs: 7000,
       expectedMs: 15_000,
     });

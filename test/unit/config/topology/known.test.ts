@@ -5,11 +5,15 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { slowLoop } from '../../../../scripts/slow-patterns.ts';
-import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
-import { knownSoftware, readKnownFolder, shippedSoftware } from '../../../../src/config/topology/known.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known-software.ts';
+import {
+  knownSoftware,
+  readKnownFolder,
+  shippedSoftware,
+} from '../../../../src/config/topology/known-software.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { readAnswer } from '../../../../src/facts/answer.ts';
+import { interpretResponse } from '../../../../src/facts/health-response.ts';
 import { known, recordedAs, recordedResult } from '../../../helpers/known.ts';
 
 const KNOWN = new URL('../../../../known/', import.meta.url);
@@ -355,7 +359,7 @@ const checkOf = (unit: string, id: string, request: string) => {
 const readingOf = async (name: string) => {
   const [unit = '', id = ''] = ANSWERS[name] ?? [];
   const check = checkOf(unit, id, recordedAs(name).request.replace(/^GET https?:\/\/[^/]+/u, ''));
-  return readAnswer(check, await recordedResult(check, name));
+  return interpretResponse(check, await recordedResult(check, name));
 };
 
 const namesIn = (folder: URL): readonly string[] =>

@@ -1,7 +1,7 @@
 /** Loads topology files. All mistakes are reported at once, each with its place and a remedy. */
 import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
-import type { Problem } from '../../../../src/model/problem.ts';
+import type { Problem } from '../../../../src/model/config-problem.ts';
 
 const GOOD = `name: small
 title: Small

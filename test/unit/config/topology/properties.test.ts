@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
-import { judge } from '../../../../src/diagnose/judge.ts';
+import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
+import { formatProblems } from '../../../../src/model/config-problem.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
-import { formatProblems } from '../../../../src/model/problem.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import { cases, enough } from '../../../helpers/cases.ts';
 import { OPTIONS, START } from '../../diagnose/world.ts';
@@ -95,7 +95,7 @@ it('a randomly edited topology is either judged without an error or refused with
       };
       const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, START);
       const known = { topology, inventory, facts, options: OPTIONS, nowMs: START + 60_000 };
-      const cluster = judge({ ...known, previous: undefined });
+      const cluster = evaluateCluster({ ...known, previous: undefined });
       expect([...cluster.services.keys()]).toEqual(services);
     }),
     { numRuns: cases(60) },

@@ -1,8 +1,8 @@
 /** A simulated node answers the question for the programs of its units. */
 import { expect, test } from 'vitest';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readServers } from '../../../../src/observe/servers/read-servers.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { run } from '../shells.ts';
 import { worldOf } from '../worlds.ts';
 
@@ -14,7 +14,7 @@ test('the running units are listed without a blind spot', async () => {
     return { ok: true, exitCode: code, stdout: out, stderr: err, truncated: false };
   };
   const blindSpots: unknown[] = [];
-  const shell = shellOn({ runLine } as unknown as Link, {}, (found) => blindSpots.push(...found));
+  const shell = shellOn({ runLine } as unknown as SshConnection, {}, (found) => blindSpots.push(...found));
   const servers = await readServers(shell, ['iam.service', 'fiberlb.service']);
   expect([...(servers?.keys() ?? [])]).toEqual(['iam.service']);
   expect(blindSpots).toEqual([]);

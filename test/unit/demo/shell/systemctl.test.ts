@@ -1,7 +1,7 @@
 /** Checks that systemctl and other commands of a simulated node print the same text as the real ones. */
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../../../src/demo/sim/world.ts';
-import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/snapshot.ts';
 import { begin, run } from '../shells.ts';
 import { topology, worldOf } from '../worlds.ts';
 
@@ -198,7 +198,7 @@ describe('other commands', () => {
     const asked = (): string =>
       run(world, 'node02', 'systemctl show -p NeedDaemonReload,Requires flaredb').out;
     expect(asked()).toContain('NeedDaemonReload=no');
-    world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', says: { requires: [] } });
+    world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
     expect(asked()).toMatch(/^Requires=chainfire\.service .*\nNeedDaemonReload=yes\n$/u);
     expect(run(world, 'node02', 'sudo -n systemctl daemon-reload')).toEqual({ out: '', err: '', code: 0 });
     expect(asked()).toMatch(/^Requires=sysinit\.target .*\nNeedDaemonReload=no\n$/u);

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Manager } from '../../../../src/demo/sim/manager.ts';
 import type { Fault } from '../../../../src/demo/sim/scenarios.ts';
+import { MULTI_USER } from '../../../../src/demo/sim/unit-definitions.ts';
 import { START_LIMIT_INTERVAL_MS } from '../../../../src/demo/sim/unit-state.ts';
-import { MULTI_USER } from '../../../../src/demo/sim/units.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
 import { stateOf, worldOf } from '../worlds.ts';
 

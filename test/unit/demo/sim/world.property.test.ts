@@ -1,7 +1,7 @@
 /** Checks what is always true in the simulated cluster, whatever operators and faults do. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { MULTI_USER } from '../../../../src/demo/sim/units.ts';
+import { MULTI_USER } from '../../../../src/demo/sim/unit-definitions.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { nodeNames, topology, worldOf } from '../worlds.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { lastChangeText } from '../../../../src/diagnose/clues/changes.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import type { Change } from '../../../../src/model/change.ts';
+import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, READ_LOG } from '../../../helpers/screen-text.ts';
 import { judged, looked, rounds, seen, silentOn, unit, worldOf } from '../world.ts';
@@ -42,12 +42,16 @@ const clusterOf = (
     seen(
       NODES.reduce((world, node) => looked(world, node, [failed], 9_000_000), broken),
       nodes.flatMap((node) => [
-        { kind: 'changes', node, answer: { atMs: broken.nowMs, hasJournal: true, changes: answer } } as const,
-        { kind: 'manifest', node, answer: manifest } as const,
+        {
+          kind: 'changes',
+          node,
+          response: { atMs: broken.nowMs, hasJournal: true, changes: answer },
+        } as const,
+        { kind: 'manifest', node, response: manifest } as const,
         {
           kind: 'logSamples',
           node,
-          answer: [{ unit: 'iam.service', atMs: broken.nowMs, lines: [], workedAtMs }],
+          response: [{ unit: 'iam.service', atMs: broken.nowMs, lines: [], workedAtMs }],
         } as const,
       ]),
     ),
@@ -111,7 +115,7 @@ it('takes a moment of being active for a failed start', () => {
 
 it('puts the undoing of a change before a step that is only a guess', () => {
   const first = (change: Change, facts: Partial<UnitFacts>) =>
-    nextSteps(clusterOf([change], NODES, facts))[0]?.words;
+    nextSteps(clusterOf([change], NODES, facts))[0]?.message;
   const running = {
     active: 'active',
     sub: 'running',
@@ -127,7 +131,7 @@ it('puts the undoing of a change before a step that is only a guess', () => {
 it('neither names nor undoes a file that the unit has had since before its first start', () => {
   const given = [[file(DROP_IN, 70)], NODES, BRIEF, well.nowMs - 60_000] as const;
   expect(clue(...given)).toBeUndefined();
-  expect(nextSteps(clusterOf(...given))[0]?.words).toMatch(pattern`^${READ_LOG}`);
+  expect(nextSteps(clusterOf(...given))[0]?.message).toMatch(pattern`^${READ_LOG}`);
 });
 
 it('does not take the file of a neighbour with a longer name for its own', () => {

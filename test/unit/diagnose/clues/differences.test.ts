@@ -21,11 +21,11 @@ const clue = (...made: readonly Made[]): string | undefined => {
   const observations = made.flatMap((one, index) => {
     const node = `node0${index + 1}`;
     const { invocation } = unitOn(store.getState(), node, 'fiberlb.service') ?? {};
-    const answer = {
+    const response = {
       atMs: one?.atMs ?? NOW_MS + 4,
       units: [{ unit: 'fiberlb.service', invocation, parts: [], ...one }],
     };
-    return one ? [{ kind: 'manifest', node, answer } as const] : [];
+    return one ? [{ kind: 'manifest', node, response } as const] : [];
   });
   store.dispatch({ kind: 'observed', nowMs: NOW_MS + 4, observations });
   const { cluster } = store.getState();

@@ -44,8 +44,8 @@ const judgedWith = (backends: readonly Backend[], setting: Setting = {}) => {
   const world = looked(rounds(rounds(worldOf(1, undefined, topology), 3), 10, answers), node, units);
   return judged(
     seen(world, [
-      { kind: 'link', node, link: { state: 'up', sinceMs: START } },
-      { kind: 'backends', node, answer: [{ unit: 'haproxy.service', invocation: 'a1', backends }] },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+      { kind: 'backends', node, response: [{ unit: 'haproxy.service', invocation: 'a1', backends }] },
       ...more,
     ]),
   );
@@ -111,8 +111,8 @@ describe('a backend without a server', () => {
   test('explains the failures of its own clients only', () => {
     const cluster = judgedWith(lost, { answers: firstOf(failing('cache'), failing('reports')) });
     expect(causesOf(cluster)).toEqual(['haproxy cache@node01', 'reports']);
-    expect(judgedWith(lost).services.get('reports')?.lacks).toBeUndefined();
-    expect(judgedWith(lost).services.get('cache')?.lacks).toBe('haproxy');
+    expect(judgedWith(lost).services.get('reports')?.missingDependency).toBeUndefined();
+    expect(judgedWith(lost).services.get('cache')?.missingDependency).toBe('haproxy');
   });
 });
 
@@ -178,7 +178,7 @@ test('the lines about servers are no new errors, unlike other lines of the balan
     const errors = [
       { unit: 'haproxy.service', text, priority: 1, sinceMs: START, perMinute: 4, isNew: true },
     ];
-    const more: Observation[] = [{ kind: 'logErrors', node: 'node01', answer: { errors } }];
+    const more: Observation[] = [{ kind: 'logErrors', node: 'node01', response: { errors } }];
     return judgedWith([], { more }).findings.map(({ kind }) => kind);
   };
   expect(kindsWith(entriesUntil('web/web1 is DOWN').at(-1)?.text ?? '')).not.toContain('log-errors');

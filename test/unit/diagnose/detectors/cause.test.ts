@@ -91,7 +91,7 @@ describe('unrelated faults', () => {
     const first = rounds(healthy(), 3, refused('novanet@node03'));
     const [iam, novanet] = judged(rounds(first, 2, refused('iam@node01', 'novanet@node03'))).causes;
     expect([iam?.id, novanet?.id]).toEqual(['unhealthy:iam@node01', 'unhealthy:novanet@node03']);
-    expect(novanet?.changed.toMs).toBeLessThan(iam?.changed.fromMs ?? 0);
+    expect(novanet?.changeInterval.toMs).toBeLessThan(iam?.changeInterval.fromMs ?? 0);
   });
 });
 
@@ -104,7 +104,7 @@ describe('what was broken before anybody watched', () => {
     const stopped = { ...failed, activeExitMs: 400_000, inactiveEnterMs: 401_000 };
     const { headline, causes } = judged(lookedAt(refused('iam@node02'), stopped));
     expect(headline.cause).toBe(`iam on node02 · ${failedWithExit(3)} · 10 min ago`);
-    expect(causes[0]).toMatchObject({ isOlder: true });
+    expect(causes[0]).toMatchObject({ predatesConsole: true });
   });
 
   test('is as old as we know, if systemd does not tell, or if its process runs again', () => {
@@ -148,7 +148,7 @@ describe('nodes that share a tag', () => {
 
   test('are named by the tag when all of them failed together', () => {
     const state = judged(rounds(racks(), 3, darkOn('node01', 'node02')));
-    expect(state.causes).toMatchObject([{ kind: 'unreachable', shared: { tag: 'r07', all: true } }]);
+    expect(state.causes).toMatchObject([{ kind: 'unreachable', sharedTag: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
       'Both nodes of r07 are unreachable, which affects 18 instances. Quorum holds, 4 of 6.',
     );
@@ -159,9 +159,9 @@ describe('nodes that share a tag', () => {
 
   test('are not named by it when every node has the tag or the changes are far apart', () => {
     const across = judged(rounds(racks(), 3, darkOn('node01', 'node05')));
-    expect(across.causes[0]?.shared).toBeUndefined();
+    expect(across.causes[0]?.sharedTag).toBeUndefined();
     const apart = rounds(rounds(racks(), 12, darkOn('node01')), 3, darkOn('node01', 'node02'));
-    expect(judged(apart).causes[0]?.shared).toBeUndefined();
+    expect(judged(apart).causes[0]?.sharedTag).toBeUndefined();
   });
 });
 

@@ -92,7 +92,7 @@ describe('a certificate fault', () => {
   test('leads to one renewal step, which says whether it is one certificate or several', () => {
     const words = (of: (target: CheckTarget) => Partial<Certificate> | undefined): readonly string[] => {
       const world = rounds(healthy(), 3, wrong(of));
-      return nextSteps(judged(world)).map((step) => step.words);
+      return nextSteps(judged(world)).map((step) => step.message);
     };
     expect(words(() => ({ fingerprint: 'AA' }))).toEqual(['renew the certificate of node01, node02, node03']);
     expect(words(({ node }) => ({ fingerprint: node }))).toEqual([

@@ -1,6 +1,6 @@
 /** Reads the chain of evidence that the page of an instance shows. */
 
-import { chainThrough } from '../../../../src/diagnose/clues/evidence.ts';
+import { evidenceChainThrough } from '../../../../src/diagnose/clues/evidence.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Evidence } from '../../../../src/model/finding.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
@@ -8,5 +8,5 @@ import type { InstanceId } from '../../../../src/model/inventory.ts';
 export const chainFrom = (cluster: Cluster, id: InstanceId): readonly Evidence[] => {
   const instance = cluster.instances.get(id);
   if (instance === undefined) throw new Error(`the cluster has no instance ${id}`);
-  return chainThrough(cluster, instance);
+  return evidenceChainThrough(cluster, instance);
 };

@@ -3,7 +3,12 @@ import { expect, test } from 'vitest';
 import { diagnosticsRows } from '../../../../src/diagnose/clues/diagnostics.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
-import type { Connection, Diagnostics, Socket, UnitDiagnostics } from '../../../../src/model/diagnostics.ts';
+import type {
+  ConnectResult,
+  Diagnostics,
+  ListeningSocket,
+  UnitDiagnostics,
+} from '../../../../src/model/diagnostics.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, readLogStep, restartStep, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { noServer, shop } from '../shop.ts';
@@ -16,7 +21,7 @@ const after = (world: World, answers?: Answers, nginx: Partial<UnitFacts> = {}):
   NODES.reduce(
     (one, node) =>
       looked(
-        seen(one, [{ kind: 'link', node, link: { state: 'up', sinceMs: 0 } }]),
+        seen(one, [{ kind: 'connection', node, connection: { state: 'up', sinceMs: 0 } }]),
         node,
         shop.services.map((service) =>
           unit(service.unit, {
@@ -42,16 +47,16 @@ const told = (
   node = 'node02',
 ): World => {
   const instances = [{ service: 'nginx', atMs: world.nowMs, invocation: 'a1', tries: [], ...one }];
-  return seen(world, [{ kind: 'diagnostics', node, answer: { instances, names } }]);
+  return seen(world, [{ kind: 'diagnostics', node, response: { instances, names } }]);
 };
 
-const at = (more: Partial<Socket> = {}): Partial<UnitDiagnostics> => ({
+const at = (more: Partial<ListeningSocket> = {}): Partial<UnitDiagnostics> => ({
   sockets: [{ port: 8080, protocol: 'tcp', waiting: 0, uid: 0, unit: 'nginx.service', ...more }],
 });
 
 const story = (world: World): readonly string[] => {
   const cluster = judged(world);
-  return [...cluster.causes.map(causeText), ...nextSteps(cluster).map(({ words }) => words)];
+  return [...cluster.causes.map(causeText), ...nextSteps(cluster).map(({ message }) => message)];
 };
 
 const RESTART = ['timeout', readLogStep('nginx on node02'), restartStep('nginx', 'node02')];
@@ -105,14 +110,14 @@ const etcdHangs: Answers = (target, atMs) =>
 
 test('a node that reaches no peer is cut off, and nothing is restarted for that on any node', () => {
   const world = after(well, (target, atMs) => etcdHangs(target, atMs) ?? noServer(target, atMs));
-  const triesAt = (port: number, end: Connection) =>
+  const triesAt = (port: number, end: ConnectResult) =>
     ['node01', 'node03'].map((node) => ({ service: 'etcd', node, port, end }));
   const closed = [...triesAt(2379, 'silent'), ...triesAt(22, 'accepted')];
   expect(story(told(world, { service: 'etcd', tries: closed })).join()).not.toContain('between');
   const tries = [...triesAt(2379, 'no-route'), ...triesAt(22, 'no-route')];
   const cluster = judged(told(world, { service: 'etcd', tries }));
   expect(cluster.headline.cause).toMatch(/^node02 · no connections between it and node01, node03/u);
-  expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
+  expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
     'check firewall and routes between node02 and node01, node03',
   ]);
   const etcd = cluster.instances.get('etcd@node02');
@@ -135,7 +140,12 @@ test('a slow link explains the timeouts of its node', () => {
   const processStats = NODES.map((node) => ({
     kind: 'processStats' as const,
     node,
-    answer: { processes: [], addresses: [], unanswered: [], ...(node === 'node02' && { roundTripMs: 1000 }) },
+    response: {
+      processes: [],
+      addresses: [],
+      unanswered: [],
+      ...(node === 'node02' && { roundTripMs: 1000 }),
+    },
   }));
   expect(story(seen(silent, processStats)).slice(1)).toEqual(['measure the link to node02: ping, mtr']);
 });
@@ -145,9 +155,14 @@ test('a filtered port comes before the two leaders that follow from it', () => {
     if (target.instance === 'etcd@node02') return fail(atMs, 'timeout');
     if (target.service !== 'patroni') return undefined;
     const json = { role: target.node === 'node03' ? 'replica' : 'primary', state: 'running' };
-    return { ok: true, atMs, phases: { totalMs: 1 }, answer: { kind: 'http', status: 200, body: '', json } };
+    return {
+      ok: true,
+      atMs,
+      phases: { totalMs: 1 },
+      response: { kind: 'http', status: 200, body: '', json },
+    };
   });
-  const tried = (end: Connection) =>
+  const tried = (end: ConnectResult) =>
     told(
       { ...world, previous: judged(world) },
       {
@@ -161,7 +176,9 @@ test('a filtered port comes before the two leaders that follow from it', () => {
   const split = judged(tried('silent'));
   expect(split.headline.sentence).toMatch(pattern`${TWO_LEADERS}`);
   expect(split.headline.cause).toMatch(/^etcd on node02 · port 2379 is filtered/u);
-  expect(nextSteps(split).map(({ words }) => words)).toEqual(['check the firewall of node02 for port 2379']);
+  expect(nextSteps(split).map(({ message }) => message)).toEqual([
+    'check the firewall of node02 for port 2379',
+  ]);
 });
 
 test('a check over ssh says nothing of its service while sshd does not answer', () => {
@@ -171,7 +188,7 @@ test('a check over ssh says nothing of its service while sshd does not answer', 
   expect(story(world)).toEqual(RESTART);
   const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
   const stuck = seen(world, [
-    { kind: 'link', node: 'node02', link: { state: 'failed', sinceMs: 0, failure } },
+    { kind: 'connection', node: 'node02', connection: { state: 'failed', sinceMs: 0, failure } },
   ]);
   expect(judged(stuck).headline.cause).toMatch(/^sshd on node02 · no answer/u);
   expect(story(stuck).slice(1)).toEqual(['check sshd and the firewall of node02']);
@@ -186,7 +203,12 @@ test('a slow link does not explain the same service on another node', () => {
   const processStats = NODES.map((node) => ({
     kind: 'processStats' as const,
     node,
-    answer: { processes: [], addresses: [], unanswered: [], ...(node === 'node03' && { roundTripMs: 1000 }) },
+    response: {
+      processes: [],
+      addresses: [],
+      unanswered: [],
+      ...(node === 'node03' && { roundTripMs: 1000 }),
+    },
   }));
   expect(story(seen(silent, processStats))).toContain(restartStep('nginx', 'node02'));
 });

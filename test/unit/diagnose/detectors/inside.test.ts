@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
 import { promotionHazard } from '../../../../src/diagnose/steps/promotion.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import type { Program, TitleReading } from '../../../../src/model/inside.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
+import type { Program, TitleReading } from '../../../../src/model/unit-internals.ts';
 import { topologyOf } from '../shop.ts';
 import { instanceIn, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
 
@@ -21,9 +21,9 @@ const pair = (members: readonly Member[], before?: World): World =>
   members.reduce<World>(
     (world, { role, fault, ...facts }, index) => {
       const node = `node0${index + 1}`;
-      const answer = role || fault ? [{ unit: DB, invocation: 'a1', role, fault }] : [];
+      const response = role || fault ? [{ unit: DB, invocation: 'a1', role, fault }] : [];
       return seen(looked(world, node, [unit(DB, { invocation: 'a1', ...facts })]), [
-        { kind: 'titles', node, answer },
+        { kind: 'titles', node, response },
       ]);
     },
     before ? { ...before, previous: judged(before) } : worldOf(2, undefined, topology),
@@ -88,8 +88,8 @@ test('the titles of an earlier run do not count', () => {
 
 const withProgram = (program: Omit<Program, 'name'>): World =>
   seen(healthy, [
-    { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: healthy.nowMs } },
-    { kind: 'programs', node: 'node01', answer: [{ name: 'mailer', sinceMs: healthy.nowMs, ...program }] },
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: healthy.nowMs } },
+    { kind: 'programs', node: 'node01', response: [{ name: 'mailer', sinceMs: healthy.nowMs, ...program }] },
   ]);
 
 test.each([

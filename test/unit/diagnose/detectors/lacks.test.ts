@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import { saferThan } from '../../../../src/diagnose/steps/alternatives.ts';
+import { saferActionText } from '../../../../src/diagnose/steps/alternatives.ts';
 import { lostQuorumSentence, readLogStep, restartStep } from '../../../helpers/screen-text.ts';
 import { etcdLost, firstOf, lonelyEtcd, noPrimary, noServer, shop } from '../shop.ts';
 import {
@@ -51,7 +51,7 @@ describe('a quorum that others need', () => {
       verb: 'restart',
       target: { kind: 'instance', service: 'patroni', node: 'node01' },
     });
-    expect(saferThan(plan, cluster)).toBe(
+    expect(saferActionText(plan, cluster)).toBe(
       `${restartStep('etcd', 'node02')} first: it is down, and patroni needs it`,
     );
   });
@@ -79,7 +79,7 @@ describe('a quorum that others need', () => {
         unit('etcd', activeFor(upMs)),
       ]);
       const cluster = judged(world);
-      return nextSteps(cluster).map(({ words }) => words);
+      return nextSteps(cluster).map(({ message }) => message);
     };
     expect(steps(3000)).toEqual(['wait for etcd on node02']);
     expect(steps(600_000)).toEqual([readLogStep('patroni on node01'), restartStep('patroni', 'node01')]);

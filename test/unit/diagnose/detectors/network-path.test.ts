@@ -210,13 +210,13 @@ describe('a network path fault', () => {
     };
     const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
     const reported = chainFrom(judged(world), 'k8shost@node02');
-    expect(reported[2]?.words).toMatch(/; 1 got a connection$/u);
+    expect(reported[2]?.message).toMatch(/; 1 got a connection$/u);
   });
 
   test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
     const world = silent(['node02'], ['iam', 'flashdns']);
     const steps = nextSteps(judged(world));
-    expect(steps.map(({ words, why, lastResort }) => [words, why, lastResort])).toEqual([
+    expect(steps.map(({ message, why, lastResort }) => [message, why, lastResort])).toEqual([
       [
         'measure the link to node02: ping, mtr',
         'check its load and disks, too: a node that hangs looks the same',
@@ -233,7 +233,7 @@ describe('a network path fault', () => {
     const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
-    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'free memory on node02 (ps aux --sort -rss)',
       'check the firewall in front of node02',
       expect.stringContaining('poll.timeout'),
@@ -246,7 +246,7 @@ describe('a network path fault', () => {
     const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · the CPU is overloaded · /u);
-    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'find what keeps node02 busy (ps aux --sort -pcpu)',
       'check the firewall in front of node02',
       expect.stringContaining('poll.timeout'),

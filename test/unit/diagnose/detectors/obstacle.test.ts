@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import { saferThan } from '../../../../src/diagnose/steps/alternatives.ts';
+import { saferActionText } from '../../../../src/diagnose/steps/alternatives.ts';
 import { knownFailure, obstacleOf } from '../../../../src/diagnose/steps/obstacles.ts';
 import { errorLine } from '../../../../src/logs/deciding-line.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
@@ -34,11 +34,12 @@ const line = (text: string, over: Partial<LogLine> = {}): LogLine => ({
 
 /** The obstacle or, where that only sends to the log, what is guessed from the log. */
 const obstacleOrGuess: typeof obstacleOf = (...given) => {
-  const [obstacle, known] = [obstacleOf(...given), knownFailure(...given)];
+  const obstacle = obstacleOf(...given);
+  const known = knownFailure(...given);
   if (obstacle?.why !== 'it has logged an error' || known === undefined || !('maybe' in known))
     return obstacle;
   const [why = '', first = ''] = known.maybe.split(': ');
-  return { why, first };
+  return { why, remedy: first };
 };
 
 describe('the obstacle to a start', () => {
@@ -59,7 +60,7 @@ describe('the obstacle to a start', () => {
 
   test('is a start that fails at once, unless another service did not answer', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
-    expect(obstacleOrGuess(unit('iam', restarted), [])?.first).toBe(READ_LOG);
+    expect(obstacleOrGuess(unit('iam', restarted), [])?.remedy).toBe(READ_LOG);
     expect(obstacleOrGuess(unit('iam', restarted), [line('db: connection refused')])).toBeUndefined();
   });
 
@@ -233,7 +234,7 @@ describe('the obstacle to a start', () => {
       });
     expect(on(disk('/', 900_000), disk('/tmp', 0))).toEqual({
       why: '/tmp is full',
-      first: 'free space on /tmp',
+      remedy: 'free space on /tmp',
     });
     expect(on(disk('/', 900_000), disk('/var/log', 500_000, 0))?.why).toBe('/var/log has no inodes left');
     expect(on(disk('/', 900_000))?.why).toBe('its disk is full');
@@ -284,15 +285,15 @@ describe('the obstacle to a start', () => {
     const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
     expect(obstacleOrGuess(unit('iam', limited), [line('permission denied')])).toEqual({
       why: 'it was killed at its memory limit of 64 MiB',
-      first: 'raise MemoryMax=',
+      remedy: 'raise MemoryMax=',
     });
     const slice = { name: 'shop.slice', limit: 1024 ** 3, used: 1020 * 1024 ** 2 };
     const crowded = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
     expect(obstacleOrGuess(unit('iam', crowded), [])).toEqual({
       why: "it was killed at shop.slice's memory limit of 1 GiB",
-      first: 'raise MemoryMax= of shop.slice',
+      remedy: 'raise MemoryMax= of shop.slice',
     });
-    const first = (memory: UnitMemory) => obstacleOrGuess(unit('iam', { ...killed, memory }), [])?.first;
+    const first = (memory: UnitMemory) => obstacleOrGuess(unit('iam', { ...killed, memory }), [])?.remedy;
     expect(first({})).toMatch(/^free memory on its node/u);
     expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free memory on its node');
     expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
@@ -339,7 +340,7 @@ describe('the next steps', () => {
     ]);
   };
   const steps = (world: World) =>
-    nextSteps(judged(world)).map(({ words, why, action }) => [words, why, action?.verb]);
+    nextSteps(judged(world)).map(({ message, why, action }) => [message, why, action?.verb]);
 
   test('send to the log before they rerun the unit, and do not follow a pattern in it', () => {
     expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
@@ -374,7 +375,7 @@ describe('the next steps', () => {
     );
     const state = { ...unmounted, cluster: judged(unmounted) };
     const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
-    expect(saferThan(plan, state.cluster)).toMatch(/^repair srv-db\.mount .* first: /u);
+    expect(saferActionText(plan, state.cluster)).toMatch(/^repair srv-db\.mount .* first: /u);
     const later = seen(unmounted, [
       { kind: 'job-end', node: 'node02', end: { ...end, id: 8, result: 'done' } },
     ]);
@@ -427,7 +428,7 @@ describe('the next steps', () => {
     const cluster = judged(unmounted);
     const target = { kind: 'node', node: 'node02' } as const;
     const plan = planAction({ ...unmounted, cluster, verb: 'bring-up', target, sudo: true });
-    expect(saferThan(plan, cluster)).toBe(`repair srv-db.mount (systemctl status) first: ${why}`);
+    expect(saferActionText(plan, cluster)).toBe(`repair srv-db.mount (systemctl status) first: ${why}`);
   });
 
   test('begin with the log when six starts by systemd have failed', () => {

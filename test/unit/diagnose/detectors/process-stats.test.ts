@@ -1,6 +1,6 @@
 /** Causes that only the nodes' kernels tell: every check from here passes. */
 import { expect, test } from 'vitest';
-import { doubtAbout } from '../../../../src/act/plan/forecast.ts';
+import { quorumUncertainty } from '../../../../src/act/plan/forecast.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { ProcessStats } from '../../../../src/model/process-stats.ts';
 import { downSentence } from '../../../helpers/screen-text.ts';
@@ -27,7 +27,7 @@ const told = (world: World, processStats: Readonly<Record<string, Partial<Proces
     NODES.map((node) => ({
       kind: 'processStats',
       node,
-      answer: {
+      response: {
         processes: [],
         addresses: [addressOf(node), '172.17.0.1'],
         unanswered: [],
@@ -96,9 +96,9 @@ test('foreign hosts, addresses of several nodes and ports of no service are no f
 });
 
 test('what a node has said of its connections ends with its login', () => {
-  const link = { state: 'connecting', sinceMs: 0 } as const;
+  const connection = { state: 'connecting', sinceMs: 0 } as const;
   const cut = waiting(running(), 'node01 node02:6379');
-  const after = seen({ ...cut, previous: judged(cut) }, [{ kind: 'link', node: 'node01', link }]);
+  const after = seen({ ...cut, previous: judged(cut) }, [{ kind: 'connection', node: 'node01', connection }]);
   expect(causes(after)).toEqual([]);
 });
 
@@ -118,10 +118,10 @@ test('members without a role keep their votes while only a client cannot reach t
   );
   const cluster = judged(waiting(world, 'node01 node02:80', 'node01 node03:80'));
   const { quorum } = cluster.services.get('mon') ?? {};
-  expect(quorum).toMatchObject({ standing: 'held', votes: 3 });
+  expect(quorum).toMatchObject({ status: 'held', votes: 3 });
   // But an action cannot rely on them.
   const [service] = topology.services;
-  expect(service && quorum && doubtAbout(cluster, service, quorum, [])).toBe(
+  expect(service && quorum && quorumUncertainty(cluster, service, quorum, [])).toBe(
     'node02 and node03 cannot be reached by all members',
   );
 });

@@ -35,7 +35,7 @@ const lost = (): World =>
 const told = (world: World): readonly string[] => {
   const cluster = judged(world);
   const { sentence, cause = '' } = cluster.headline;
-  const steps = nextSteps(cluster).map(({ words }) => words);
+  const steps = nextSteps(cluster).map(({ message }) => message);
   return [sentence, cause.replace(/ · first seen.*| · \d+ s ago.*/u, ''), ...steps];
 };
 
@@ -86,7 +86,7 @@ describe('a service that needs a quorum which is back', () => {
       target.service === 'flaredb' ? pass(target, atMs, {}, 1400) : undefined;
     const blocked = rounds(rounds(worldOf(3), 3), 3, firstOf(noChainfire, cutOff));
     const { causes } = judged(rounds(blocked, 3, firstOf(noChainfire, slow)));
-    expect(causes.map(({ kind, after }) => [kind, after])).toEqual([
+    expect(causes.map(({ kind, recoveringAfter }) => [kind, recoveringAfter])).toEqual([
       ['unhealthy', undefined],
       ['slow', undefined],
     ]);
@@ -129,7 +129,7 @@ describe('a cluster whose quorum comes back', () => {
     seen.push(state);
     const steps = nextSteps(incident.state());
     if (state.verdict === 'down' && steps.length === 0) idle.push(state.headline.sentence);
-    for (const { words, lastResort } of steps) if (!lastResort) credited.add(words);
+    for (const { message, lastResort } of steps) if (!lastResort) credited.add(message);
   }
 
   it('says step by step what is back and what still starts', () => {

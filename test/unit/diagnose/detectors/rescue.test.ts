@@ -10,7 +10,7 @@ test('the rescue mode of a node is named as the reason why all of its services r
   const detail = 'the node is in rescue mode';
   const failure = { kind: 'no-systemd', detail, remedy: 'bring up the node' } as const;
   const world = seen(refusing, [
-    { kind: 'link', node: 'node02', link: { state: 'failed', sinceMs: refusing.nowMs, failure } },
+    { kind: 'connection', node: 'node02', connection: { state: 'failed', sinceMs: refusing.nowMs, failure } },
   ]);
   expect(judged(refusing).headline.sentence).not.toContain('rescue');
   expect(judged(world).headline.sentence).toMatch(

@@ -15,7 +15,7 @@ test('is a cause on its node, for which no restart is proposed', () => {
   expect(cluster.headline.cause).toMatch(/^iam on node02 · an old connection works, a new one does not/u);
   const steps = nextSteps(cluster);
   expect(steps.map(({ action }) => action)).toEqual([undefined]);
-  expect(steps[0]?.words).toMatch(/firewall of node02 for port \d+, and the server's limit of files/u);
+  expect(steps[0]?.message).toMatch(/firewall of node02 for port \d+, and the server's limit of files/u);
 });
 
 test('is a fault of the service on all nodes, too, although those that need it go on', () => {

@@ -1,9 +1,9 @@
 /** Gives the snapshots that systemd 252 produced on a node during real boots, and the boot progress from them. */
 import { readFileSync } from 'node:fs';
-import type { BootEntry, BootProgress } from '../../../../src/diagnose/first-boot/model.ts';
+import type { BootEntry, BootProgress } from '../../../../src/diagnose/first-boot/boot-types.ts';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { judged, seen, worldOf } from '../world.ts';
 
 export const shown = (name: string): UnitFacts[] =>

@@ -16,20 +16,20 @@ const changed = (
 describe('a first boot', () => {
   test('begins with chainfire, and everything else waits for it', () => {
     const progress = progressOf(firstBoot(1));
-    expect(progress).toMatchObject({ phase: 'booting', done: 1, total: 15, past: false });
+    expect(progress).toMatchObject({ phase: 'booting', done: 1, total: 15, isLongPast: false });
     expect(statesOf(progress).slice(0, 4)).toEqual([
       'network-online done',
       'chainfire starting',
       'chainfire-cluster-join waiting',
       'flaredb waiting',
     ]);
-    expect(entryOf(progress, 'chainfire').words).toBe('starting 0:01 of about 0:10');
+    expect(entryOf(progress, 'chainfire').message).toBe('starting 0:01 of about 0:10');
     expect(entryOf(progress, 'iam')).toMatchObject({
       state: 'waiting',
       waitsFor: 'chainfire',
-      words: 'waits for chainfire: starting 0:01 of about 0:10',
+      message: 'waits for chainfire: starting 0:01 of about 0:10',
     });
-    expect(progress.heldBy?.words).toBe('chainfire on node01: starting 0:01 of about 0:10');
+    expect(progress.heldBy?.message).toBe('chainfire on node01: starting 0:01 of about 0:10');
     // Remaining seconds: chainfire 8.8, flaredb 15, two joins 1 each, plasmavmc 10, k8shost 15. iam delays no unit.
     expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(50.8, 1);
   });
@@ -37,11 +37,11 @@ describe('a first boot', () => {
   test('counts its times from the start of the chain, by the clock of the node', () => {
     const progress = progressOf(firstBoot(6));
     const chainfire = entryOf(progress, 'chainfire');
-    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, words: 'took 0:10' });
+    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, message: 'took 0:10' });
     expect(chainfire.endMs).toBeCloseTo(10_112.84, 1);
     expect(entryOf(progress, 'flaredb')).toMatchObject({
       state: 'starting',
-      words: 'starting 0:04 of about 0:15',
+      message: 'starting 0:04 of about 0:15',
       expected: { endMs: expect.closeTo(25_126, -2) as number },
     });
     expect(progress.nodes[0]?.elapsedMs).toBeCloseTo(14_702, 0);
@@ -59,8 +59,8 @@ describe('a first boot', () => {
     const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
     const queued = (type: string, unit = 'k8shost.service'): string => {
       const progress = progressOf({ ...snapshot, jobs: [{ id, unit, type, state: 'waiting' }] });
-      const { state, words } = entryOf(progress, 'k8shost');
-      return `${state}: ${words}`;
+      const { state, message } = entryOf(progress, 'k8shost');
+      return `${state}: ${message}`;
     };
     const waits = queued('start');
     expect(waits).toMatch(/^waiting: waits for flaredb/u);
@@ -71,12 +71,12 @@ describe('a first boot', () => {
 
   test('names a unit that has no job because its start was cancelled', () => {
     const booting = progressOf(firstBoot(6));
-    expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', words: 'not queued by systemd' });
+    expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', message: 'not queued by systemd' });
     const over = progressOf({ ...firstBoot(12), systemState: 'running' });
     expect(over.phase).toBe('unfinished');
     expect(entryOf(over, 'novanet')).toMatchObject({ state: 'left-behind' });
     expect(over.etaMs).toBeUndefined();
-    expect(over.heldBy?.words).toBe('novanet on node01: down, and nothing will start it');
+    expect(over.heldBy?.message).toBe('novanet on node01: down, and nothing will start it');
   });
 
   test('does not wait for a service that systemd skipped', () => {
@@ -90,8 +90,8 @@ describe('a first boot', () => {
     const snapshot = firstBoot(1);
     const at = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
-    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 (expected 0:10)' });
-    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 (expected 0:10)' });
+    expect(at(19.9)).toMatchObject({ state: 'starting', message: 'starting 0:19 (expected 0:10)' });
+    expect(at(20.1)).toMatchObject({ state: 'late', message: 'late 0:20 (expected 0:10)' });
     // A unit over its documented time counts as 1 s. Then follow two joins, flaredb 15, plasmavmc 10, k8shost 15.
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(43_000);
   });
@@ -100,7 +100,7 @@ describe('a first boot', () => {
     const snapshot = firstBoot(2);
     const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
     const { nodes } = progressOf(ahead, snapshot, firstBoot(1));
-    expect(nodes.map(({ last }) => last)).toEqual([false, false, true]);
+    expect(nodes.map(({ isLast }) => isLast)).toEqual([false, false, true]);
   });
 });
 
@@ -132,17 +132,17 @@ describe('a failed boot entry', () => {
     expect(progress.phase).toBe('unfinished');
     expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
-      words: 'exit 1, next try in 7 s',
+      message: 'exit 1, next try in 7 s',
     });
     expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'left-behind' });
     expect(entryOf(progress, 'ready')).toMatchObject({
       state: 'waiting',
-      words: 'waits for chainfire-cluster-join: exit 1, next try in 7 s',
+      message: 'waits for chainfire-cluster-join: exit 1, next try in 7 s',
     });
     expect(progress.heldBy).toEqual({
       node: 'node01',
       unit: 'chainfire-cluster-join.service',
-      words: 'chainfire-cluster-join on node01: exit 1, next try in 7 s',
+      message: 'chainfire-cluster-join on node01: exit 1, next try in 7 s',
     });
     expect(progress.etaMs).toBeUndefined();
     expect(progress.nodes[0]?.remainingMs).toBeUndefined();
@@ -150,16 +150,16 @@ describe('a failed boot entry', () => {
 
   test('counts its restarts, also during the next start', () => {
     const unit = 'chainfire-cluster-join.service';
-    expect(entryOf(progressOf(changed(over, unit, { restarts: 3 })), 'chainfire-cluster-join').words).toBe(
+    expect(entryOf(progressOf(changed(over, unit, { restarts: 3 })), 'chainfire-cluster-join').message).toBe(
       'exit 1, 3 restarts, next try in 7 s',
     );
     const trying = changed(over, unit, { sub: 'start', result: 'success', restarts: 2, job: 90 });
     expect(entryOf(progressOf(trying), 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
-      words: 'keeps restarting, 2 restarts',
+      message: 'keeps restarting, 2 restarts',
     });
     const failed = changed(over, unit, { active: 'failed', sub: 'failed', restarts: 5 });
-    expect(entryOf(progressOf(failed), 'chainfire-cluster-join').words).toBe(
+    expect(entryOf(progressOf(failed), 'chainfire-cluster-join').message).toBe(
       `${failedWithExit(1)}, 5 restarts`,
     );
   });
@@ -179,7 +179,7 @@ describe('a failed boot entry', () => {
       gone,
     );
     const progress = progressOf(snapshot);
-    expect(entryOf(progress, 'k8shost')).toMatchObject({ state: 'failed', words: 'no such unit' });
+    expect(entryOf(progress, 'k8shost')).toMatchObject({ state: 'failed', message: 'no such unit' });
     expect(statesOf(progress).some((line) => line.startsWith('iam-initial-setup'))).toBe(false);
     expect(progress.total).toBe(14);
     expect(progressOf(changed(firstBoot(12), 'iam-initial-setup.service', { load: 'masked' })).total).toBe(
@@ -209,7 +209,7 @@ describe('a finished boot', () => {
 
   test('reports its duration, and blames no entry that was on time', () => {
     const progress = progressOf(ready);
-    expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, past: false });
+    expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, isLongPast: false });
     expect(progress.tookMs).toBeCloseTo(25_502, 0);
     expect(progress.slowest).toBeUndefined();
     expect(entryOf(progress, 'flaredb')).toMatchObject({ expectedMs: 15_000 });
@@ -245,7 +245,7 @@ describe('a finished boot', () => {
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15 });
     expect(entryOf(progress, 'iam-initial-setup')).toMatchObject({
       state: 'done',
-      words: 'not needed: its condition is not met',
+      message: 'not needed: its condition is not met',
     });
   });
 
@@ -257,14 +257,14 @@ describe('a finished boot', () => {
       }),
     );
     expect(progress).toMatchObject({ phase: 'unfinished', done: 12 });
-    expect(entryOf(progress, 'k8shost').words).toBe(
+    expect(entryOf(progress, 'k8shost').message).toBe(
       'systemd skipped its start: a Condition of the unit was not met',
     );
-    expect(entryOf(progress, 'iam-initial-setup').words).toMatch(/: an Assert of the unit was not met$/u);
+    expect(entryOf(progress, 'iam-initial-setup').message).toMatch(/: an Assert of the unit was not met$/u);
   });
 
   test('counts as past when it ended an hour before the snapshot', () => {
-    expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).past).toBe(true);
+    expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).isLongPast).toBe(true);
     expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).phase).toBe('ready');
   });
 
@@ -276,8 +276,11 @@ describe('a finished boot', () => {
       { ...ready, monotonicMs: later },
     );
     const progress = progressOf(restarted);
-    expect(progress).toMatchObject({ phase: 'ready', past: true });
-    expect(entryOf(progress, 'flaredb')).toMatchObject({ state: 'done', words: 'restarted after the boot' });
+    expect(progress).toMatchObject({ phase: 'ready', isLongPast: true });
+    expect(entryOf(progress, 'flaredb')).toMatchObject({
+      state: 'done',
+      message: 'restarted after the boot',
+    });
     expect(entryOf(progress, 'flaredb').elapsedMs).toBeUndefined();
     // The first starts of the other units still date the boot, apart from the time that chainfire took.
     expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);
@@ -300,8 +303,8 @@ describe('a finished boot', () => {
   test('is not compared with the newer boot of another node', () => {
     const old = { ...ready, monotonicMs: 1_368_000 + HOUR };
     const [first, second] = progressOf(old, firstBoot(6)).nodes;
-    expect(first?.earlier).toBe(true);
-    expect(second?.earlier).toBe(false);
+    expect(first?.isFromEarlierBoot).toBe(true);
+    expect(second?.isFromEarlierBoot).toBe(false);
   });
 });
 
@@ -336,6 +339,6 @@ describe('nodes without data', () => {
   test('count as unfinished', () => {
     const progress = progressOf(firstBoot(12), undefined);
     expect(progress.total).toBe(30);
-    expect(progress.nodes[1]).toMatchObject({ seen: false, done: 0 });
+    expect(progress.nodes[1]).toMatchObject({ hasSnapshot: false, done: 0 });
   });
 });

@@ -1,8 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { judgeFleet } from '../../../../src/diagnose/fleet/judge.ts';
-import { type Answers, type Fleet, hostIn, type Sample } from '../../../../src/diagnose/fleet/model.ts';
+import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
+import {
+  type Fleet,
+  type FleetQueryResults,
+  hostIn,
+  type Sample,
+} from '../../../../src/diagnose/fleet/fleet-types.ts';
 import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
 import { topologyOf } from '../shop.ts';
 
@@ -10,15 +15,15 @@ const topology = builtinTopology();
 const labels = { node: 'instance', group: 'rack' };
 const sample = (value: number, of: Readonly<Record<string, string>>): Sample => ({ labels: of, value });
 
-const NOTHING: Answers = {
+const NOTHING: FleetQueryResults = {
   ...{ nodes: [], silentNodeList: [], lostNodeList: [], staleNodeList: [] },
   ...{ units: [], inactiveUnitList: [], lostUnitList: [], staleUnitList: [] },
-  ...{ probes: [], failedProbeList: [], silentProbeList: [], answeringProbeList: [] },
-  ...{ states: [], asked: new Set(), isCounted: false },
+  ...{ probes: [], failedProbeList: [], silentProbeList: [], passingProbeList: [] },
+  ...{ states: [], queriedNodes: new Set(), isCounted: false },
 };
 
 /** Racks of ten nodes on which every service runs. */
-const racks = (count: number): Pick<Answers, 'nodes' | 'units'> => {
+const racks = (count: number): Pick<FleetQueryResults, 'nodes' | 'units'> => {
   const names = Array.from({ length: count }, (_, index) => `r${index + 1}`);
   return {
     nodes: names.map((rack) => sample(10, { rack })),
@@ -30,17 +35,17 @@ const node = (rack: number, index: number) => ({ instance: `node${rack}-${index}
 const unit = (service: string, of: Readonly<Record<string, string>>): Sample =>
   sample(0, { ...of, name: `${service}.service` });
 
-const judge = (answers: Partial<Answers>): Fleet =>
-  judgeFleet({ topology, labels, answers: { ...NOTHING, ...racks(3), ...answers } });
+const judge = (results: Partial<FleetQueryResults>): Fleet =>
+  evaluateFleet({ topology, labels, results: { ...NOTHING, ...racks(3), ...results } });
 
 /** The units of these services on these nodes failed. */
 const failed = (
   of: readonly (readonly [service: string, rack: number, index: number])[],
-): Partial<Answers> => {
+): Partial<FleetQueryResults> => {
   const inactive = of.map(([service, rack, index]) => unit(service, node(rack, index)));
   return {
     inactiveUnitList: inactive,
-    asked: new Set(inactive.map((one) => one.labels.instance ?? '')),
+    queriedNodes: new Set(inactive.map((one) => one.labels.instance ?? '')),
     states: inactive.map((one) => sample(1, { ...one.labels, state: 'failed' })),
   };
 };
@@ -90,7 +95,7 @@ describe('a cluster that Prometheus watches', () => {
         sample(databases, { rack: 'r1', name: 'db.service' }),
         sample(5, { rack: 'r1', name: 'web.service' }),
       ];
-      const answers = {
+      const results = {
         ...NOTHING,
         ...racks(1),
         units,
@@ -99,7 +104,7 @@ describe('a cluster that Prometheus watches', () => {
           ['web', 1, 2],
         ]),
       };
-      return judgeFleet({ topology: site, labels, answers }).causes.flatMap(({ services }) => services);
+      return evaluateFleet({ topology: site, labels, results }).causes.flatMap(({ services }) => services);
     };
     expect([causesWith(1), causesWith(2)]).toEqual([['db'], ['db', 'web']]);
   });
@@ -118,7 +123,10 @@ describe('a cluster that Prometheus watches', () => {
 
   it('is not alarmed by a unit that reloads: none of its states holds', () => {
     const inactive = unit('iam', node(1, 1));
-    const fleet = judge({ inactiveUnitList: [inactive], asked: new Set([inactive.labels.instance ?? '']) });
+    const fleet = judge({
+      inactiveUnitList: [inactive],
+      queriedNodes: new Set([inactive.labels.instance ?? '']),
+    });
     expect(fleet).toMatchObject({ verdict: 'ok', faults: [] });
   });
 
@@ -128,7 +136,7 @@ describe('a cluster that Prometheus watches', () => {
       sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
     ];
     const fleet = judge({ silentNodeList, failedProbeList });
-    expect(fleetRows(fleet, topology).map((row) => [row.node, row.verdict, row.words])).toEqual([
+    expect(fleetRows(fleet, topology).map((row) => [row.node, row.verdict, row.message])).toEqual([
       ['node1-1', 'down', 'does not answer'],
       ['node1-2', 'unknown', 'has no exporter that answers'],
     ]);
@@ -155,7 +163,7 @@ describe('a cluster that Prometheus watches', () => {
     const half = judge({
       ...{ units, silentNodeList, lostUnitList },
       failedProbeList: [iam],
-      answeringProbeList: [{ ...dns, value: 1 }],
+      passingProbeList: [{ ...dns, value: 1 }],
     });
     expect(half.causes.map(({ sentence }) => sentence)).toEqual([
       'IAM does not answer on node1-1.',
@@ -167,7 +175,7 @@ describe('a cluster that Prometheus watches', () => {
   });
 
   /** No exporter answers, and no unit is reported any more. */
-  const nothingAnswers = (): Partial<Answers> => {
+  const nothingAnswers = (): Partial<FleetQueryResults> => {
     const all = [1, 2, 3].flatMap((rack) => Array.from({ length: 10 }, (_, index) => node(rack, index)));
     return {
       units: [],

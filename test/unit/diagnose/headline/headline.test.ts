@@ -91,7 +91,7 @@ describe('a lost quorum', () => {
     ]);
     expect(at.levels.map((level) => level.verdict)).toEqual(['down', 'blocked', 'degraded']);
     const cells = ['node01', 'node02', 'node03'].map((node) => at.instances.get(`chainfire@${node}`));
-    expect(cells.map((cell) => [cell?.word, reasonText(cell?.reason)])).toEqual([
+    expect(cells.map((cell) => [cell?.label, reasonText(cell?.reason)])).toEqual([
       ['no leader', '503 no leader, term 5'],
       ['failed', 'failed, exit 3, 5 restarts'],
       ['exit 3', 'exit 3, 2 restarts'],

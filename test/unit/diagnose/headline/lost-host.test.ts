@@ -44,7 +44,9 @@ services:
     );
   const failure = { kind: 'timeout', detail: 'Connection timed out', remedy: '' } as const;
   return rounds(
-    seen(world, [{ kind: 'link', node: 'node03', link: { state: 'failed', sinceMs: world.nowMs, failure } }]),
+    seen(world, [
+      { kind: 'connection', node: 'node03', connection: { state: 'failed', sinceMs: world.nowMs, failure } },
+    ]),
     3,
     timeouts,
   );

@@ -1,8 +1,8 @@
 /** A node that cannot be read, and a failed unit beside the services, are never green. */
 import { describe, expect, test } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
-import { FAILED_UNITS_KEPT } from '../../../../src/diagnose/health/failed-steps.ts';
-import { NOTHING_YET } from '../../../../src/discovery/describe.ts';
+import { MAX_FAILED_UNITS } from '../../../../src/diagnose/health/failed-steps.ts';
+import { EMPTY_DISCOVERY } from '../../../../src/discovery/to-topology.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { unreachableNode } from '../../../helpers/screen-text.ts';
@@ -11,10 +11,10 @@ import { judged, later, looked, rounds, START, seen, unit, type World, worldOf }
 
 const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
   const failure = { kind, detail: 'what ssh said', remedy: 'what to do' };
-  const link = { state: 'failed', sinceMs: world.nowMs, failure } as const;
+  const connection = { state: 'failed', sinceMs: world.nowMs, failure } as const;
   return seen(
     world,
-    nodes.map((node) => ({ kind: 'link', node, link })),
+    nodes.map((node) => ({ kind: 'connection', node, connection })),
   );
 };
 
@@ -26,7 +26,7 @@ const pages = (world: World): boolean => {
 
 describe('before any service is known', () => {
   const unread = (kind: SshFailureKind): World =>
-    sshFails(worldOf(2, [], NOTHING_YET.topology), kind, 'node01', 'node02');
+    sshFails(worldOf(2, [], EMPTY_DISCOVERY.topology), kind, 'node01', 'node02');
 
   test('the headline is that no node can be read, with the words of ssh and the remedy', () => {
     expect(judged(unread('auth')).headline).toEqual({
@@ -45,7 +45,7 @@ describe('before any service is known', () => {
 });
 
 describe('a node of which no service was found', () => {
-  const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isFound: true });
+  const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isDiscovered: true });
   const head = { name: 'head', address: '10.0.0.9', ssh: 'head', services: [], ports: new Map(), tags: [] };
   const inventory = { ...base.inventory, nodes: [...base.inventory.nodes, head] };
   const world = rounds({ ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START) }, 3);
@@ -61,10 +61,10 @@ describe('a node of which no service was found', () => {
   });
 
   test('is unreachable during the search for services, as soon as another node has answered', () => {
-    const searching = sshFails(worldOf(2, [], NOTHING_YET.topology), 'unreachable', 'node02');
+    const searching = sshFails(worldOf(2, [], EMPTY_DISCOVERY.topology), 'unreachable', 'node02');
     expect(judged(searching).causes).toEqual([]);
-    const link = { state: 'up', sinceMs: START } as const;
-    const { causes } = judged(seen(searching, [{ kind: 'link', node: 'node01', link }]));
+    const connection = { state: 'up', sinceMs: START } as const;
+    const { causes } = judged(seen(searching, [{ kind: 'connection', node: 'node01', connection }]));
     expect(causes).toMatchObject([{ kind: 'unreachable', nodes: ['node02'] }]);
   });
 
@@ -76,7 +76,9 @@ describe('a node of which no service was found', () => {
   });
 
   test('is unknown until its systemd has answered', () => {
-    const up = seen(world, [{ kind: 'link', node: 'head', link: { state: 'up', sinceMs: world.nowMs } }]);
+    const up = seen(world, [
+      { kind: 'connection', node: 'head', connection: { state: 'up', sinceMs: world.nowMs } },
+    ]);
     expect(judged(up).headline).toEqual({
       verdict: 'unknown',
       sentence: 'It is not known yet what runs on head.',
@@ -141,7 +143,7 @@ describe('a failed unit beside healthy services', () => {
 
   test('may be behind the end of a list that is full of ignored ones', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
-    const scopes = Array.from({ length: FAILED_UNITS_KEPT }, (_, index) => `session-${index}.scope`);
+    const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
     expect(judged(failedOn({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
   });
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
-import type { LinkState, ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
+import type { ProbeResult, SshState, UnitFacts } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
 import {
   type Answers,
@@ -28,12 +28,12 @@ const silentNode =
   (target, atMs) =>
     target.node === node ? fail(atMs, 'refused') : undefined;
 
-const linked = (world: World, link: LinkState, nodes = ['node01', 'node02', 'node03']): World =>
+const linked = (world: World, connection: SshState, nodes = ['node01', 'node02', 'node03']): World =>
   seen(
     world,
-    nodes.map((node) => ({ kind: 'link', node, link }) as const),
+    nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
   );
-const connecting: LinkState = { state: 'connecting', sinceMs: START };
+const connecting: SshState = { state: 'connecting', sinceMs: START };
 describe('a quorum during start-up', () => {
   const up = (upMs: number, startedMs = 10_000) => unit('chainfire', activeFor(upMs, startedMs));
   const begun = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
@@ -64,7 +64,7 @@ describe('a quorum during start-up', () => {
     });
     const gone = unit('chainfire', { active: 'failed', sub: 'failed' });
     const state = judged(lookedAt(world, up(1000), gone, gone)).services.get('chainfire');
-    expect(state?.quorum).toMatchObject({ votes: 1, standing: 'lost' });
+    expect(state?.quorum).toMatchObject({ votes: 1, status: 'lost' });
   });
 
   test('holds while one member restarts, and only units on that node are starting', () => {

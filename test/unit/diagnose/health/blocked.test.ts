@@ -232,7 +232,7 @@ describe('a lost quorum', () => {
     const world = round({ ...before, options: { ...before.options, fall: 1 } }, electing);
     expect(judged(world).services.get('chainfire')).toMatchObject({
       verdict: 'degraded',
-      quorum: { standing: 'held', faults: [{ kind: 'no-leader' }] },
+      quorum: { status: 'held', faults: [{ kind: 'no-leader' }] },
     });
     expect(of(world, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { saying } from '../../../helpers/saying.ts';
 import {
   failedWithExit,
@@ -46,7 +46,7 @@ describe('a member that never joined', () => {
     const state = withStep(outsider(), FAILED);
     expect(state.instances.get('flaredb@node03')).toMatchObject({
       verdict: 'degraded',
-      word: 'no join',
+      label: 'no join',
       reason: saying(`not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
       unmet: 'flaredb-cluster-join.service',
     });

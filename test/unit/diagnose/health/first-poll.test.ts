@@ -1,6 +1,6 @@
 /** The verdict on silent services before the first snapshot of their node. */
 import { describe, expect, test } from 'vitest';
-import type { LinkState, SshFailureKind } from '../../../../src/model/observation.ts';
+import type { SshFailureKind, SshState } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { mainProblemOf } from '../problems.ts';
 import {
@@ -23,28 +23,28 @@ import {
 
 const silent: Answers = (_target, atMs) => fail(atMs, 'refused');
 
-const linked = (world: World, link: LinkState, nodes = ['node01', 'node02', 'node03']): World =>
+const linked = (world: World, connection: SshState, nodes = ['node01', 'node02', 'node03']): World =>
   seen(
     world,
-    nodes.map((node) => ({ kind: 'link', node, link }) as const),
+    nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
   );
-const connecting: LinkState = { state: 'connecting', sinceMs: START };
-const failed = (kind: SshFailureKind): LinkState => ({
+const connecting: SshState = { state: 'connecting', sinceMs: START };
+const failed = (kind: SshFailureKind): SshState => ({
   state: 'failed',
   sinceMs: START,
   failure: { kind, detail: '', remedy: '' },
 });
 
 describe('a silent service before the first snapshot', () => {
-  const asked = (link: LinkState) => rounds(linked(worldOf(3), link), 2, silent);
+  const asked = (connection: SshState) => rounds(linked(worldOf(3), connection), 2, silent);
   const verdictsAt = (world: World) => judged(world).counts;
 
   test('is unknown for ten seconds while ssh connects or is up', () => {
-    for (const link of [connecting, { state: 'up', sinceMs: START } as const]) {
-      const world = asked(link);
+    for (const connection of [connecting, { state: 'up', sinceMs: START } as const]) {
+      const world = asked(connection);
       expect(of(world, 'iam@node02')).toMatchObject({
         verdict: 'unknown',
-        word: 'refused',
+        label: 'refused',
         reason: saying('refused, no systemd data yet'),
       });
       expect(judged(world)).toMatchObject({ verdict: 'unknown', counts: { unknown: 27 } });
@@ -79,8 +79,8 @@ describe('a silent service before the first snapshot', () => {
 
   test('is down when there is no ssh or the link has failed', () => {
     const kinds = ['auth', 'host-key-unknown', 'timeout', 'unreachable', 'closed'] as const;
-    for (const link of [{ state: 'none' } as const, ...kinds.map(failed)]) {
-      expect(verdictsAt(asked(link)).unknown, JSON.stringify(link)).toBe(0);
+    for (const connection of [{ state: 'none' } as const, ...kinds.map(failed)]) {
+      expect(verdictsAt(asked(connection)).unknown, JSON.stringify(connection)).toBe(0);
     }
     // A new attempt to connect changes nothing.
     expect(verdictsAt(linked(asked(failed('auth')), connecting)).unknown).toBe(0);

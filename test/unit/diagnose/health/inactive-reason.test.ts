@@ -6,8 +6,8 @@ import { type InactiveReason, inactiveReasonOf } from '../../../../src/diagnose/
 import type { Cluster, InstanceState } from '../../../../src/model/cluster.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
-import { isBootOver } from '../../../../src/model/unit.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { isBootOver } from '../../../../src/model/unit-state.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { saying } from '../../../helpers/saying.ts';
 import {
   downSentence,
@@ -135,7 +135,7 @@ describe('a unit that was not restarted', () => {
     const state = reported(RESTARTED);
     expect(of(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
-      word: 'not up',
+      label: 'not up',
       reason: saying('stopped, and not restarted'),
       left: { after: CHAINFIRE },
     });
@@ -172,7 +172,7 @@ describe('a unit that was not restarted', () => {
     );
     expect(of(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
-      word: 'stopped',
+      label: 'stopped',
       reason: saying('stopped'),
     });
     expect(mainProblemOf(state)).toMatchObject(instanceDown('flaredb@node02', UNIT_STOPPED));

@@ -47,7 +47,7 @@ describe('a healthy instance', () => {
     const state = instance(healthy(), VMC);
     expect(state).toMatchObject({
       verdict: 'ok',
-      word: '4 ms',
+      label: '4 ms',
       reason: saying(''),
       stale: false,
       latencyMs: 4,
@@ -137,7 +137,7 @@ describe('a degraded instance', () => {
     expect(state).toMatchObject({
       verdict: 'degraded',
       reason: saying('status unhealthy'),
-      word: 'unhealthy',
+      label: 'unhealthy',
     });
   });
 
@@ -145,7 +145,7 @@ describe('a degraded instance', () => {
     expect(say((_target, atMs) => sick(atMs, { status: 'degraded' }))).toMatchObject({
       verdict: 'degraded',
       reason: saying('503 status degraded'),
-      word: '503',
+      label: '503',
     });
   });
 
@@ -161,7 +161,7 @@ describe('a degraded instance', () => {
     expect(state).toMatchObject({
       verdict: 'degraded',
       reason: saying('database disconnected'),
-      word: 'database',
+      label: 'database',
     });
   });
 
@@ -179,7 +179,7 @@ describe('a degraded instance', () => {
     expect(state).toMatchObject({
       verdict: 'degraded',
       reason: saying('503 no leader, term 5'),
-      word: 'no leader',
+      label: 'no leader',
       raft: 'candidate',
     });
   });
@@ -211,7 +211,7 @@ describe('a degraded instance', () => {
   test('keeps its vote when a single poll finds it in an election', () => {
     const electing = only('chainfire@node03', (_target, atMs) => sick(atMs, { raft: 'candidate', term: 5 }));
     const once = round(healthy(), electing);
-    expect(judged(once).services.get('chainfire')?.quorum).toMatchObject({ standing: 'held', votes: 3 });
+    expect(judged(once).services.get('chainfire')?.quorum).toMatchObject({ status: 'held', votes: 3 });
     expect(instance(once, 'chainfire@node03').raft).toBe('follower');
     expect(instance(round(once, electing), 'chainfire@node03').raft).toBe('candidate');
   });
@@ -233,7 +233,7 @@ describe('a degraded instance', () => {
     );
     expect(instance(world, 'flashdns@node02')).toMatchObject({
       verdict: 'degraded',
-      word: 'dns',
+      label: 'dns',
       reason: saying('dns check: timeout'),
     });
     expect(judged(world).services.get('flashdns')).toMatchObject({
@@ -244,12 +244,12 @@ describe('a degraded instance', () => {
 
   test('is slow in two polls in a row', () => {
     const slow = only(VMC, (target, atMs) => pass(target, atMs, {}, 812));
-    expect(instance(round(healthy(), slow), VMC)).toMatchObject({ verdict: 'ok', word: '812 ms' });
+    expect(instance(round(healthy(), slow), VMC)).toMatchObject({ verdict: 'ok', label: '812 ms' });
     const world = rounds(healthy(), 2, slow);
     expect(instance(world, VMC)).toMatchObject({
       verdict: 'degraded',
       reason: saying('slow 812 ms'),
-      word: '812 ms',
+      label: '812 ms',
     });
     expect(instance(round(world), VMC).verdict).toBe('ok');
   });
@@ -332,7 +332,7 @@ describe('an unknown instance', () => {
     expect(instance(worldOf(3), VMC)).toMatchObject({
       verdict: 'unknown',
       reason: saying('no data yet'),
-      word: 'no data',
+      label: 'no data',
       stale: false,
     });
   });
@@ -349,7 +349,7 @@ describe('an unknown instance', () => {
     expect(instance(later(healthy(), 42_000), VMC)).toMatchObject({
       verdict: 'unknown',
       reason: saying('no data for 42 s'),
-      word: 'stale',
+      label: 'stale',
       stale: true,
     });
   });
@@ -407,7 +407,7 @@ describe('a silent instance', () => {
 
   test('is starting, with the elapsed time, while its unit is activating', () => {
     const state = withUnit({ active: 'activating', sub: 'start', inactiveExitMs: 993_000 });
-    expect(state).toMatchObject({ verdict: 'starting', reason: saying('0:07 of about 0:10'), word: '0:07' });
+    expect(state).toMatchObject({ verdict: 'starting', reason: saying('0:07 of about 0:10'), label: '0:07' });
   });
 
   test('counts on between snapshots, and is late after twice the documented time', () => {
@@ -449,7 +449,7 @@ describe('a silent instance', () => {
       exitCode: 3,
       restarts: 5,
     });
-    expect(state).toMatchObject({ verdict: 'down', reason: saying('exit 3, 5 restarts'), word: 'exit 3' });
+    expect(state).toMatchObject({ verdict: 'down', reason: saying('exit 3, 5 restarts'), label: 'exit 3' });
   });
 
   test('announces the next restart as the node plans it, whatever the topology says', () => {
@@ -529,7 +529,7 @@ describe('a silent instance', () => {
     const never = { active: 'inactive', sub: 'dead', unitFile: 'enabled' };
     expect(withUnit(never)).toMatchObject({
       verdict: 'down',
-      word: 'not run',
+      label: 'not run',
       reason: saying('never started in this boot: dropped by systemd?'),
     });
     expect(withUnit({ ...never, unitFile: 'static' }).reason).toEqual(saying('not started since boot'));
@@ -562,7 +562,7 @@ describe('a silent instance', () => {
     expect(instance(world, VMC)).toMatchObject({
       verdict: 'starting',
       reason: saying('waits for iam'),
-      word: 'waiting',
+      label: 'waiting',
     });
   });
 
@@ -591,7 +591,7 @@ describe('a silent instance', () => {
       expect(up(998_000)).toMatchObject({
         verdict: 'starting',
         reason: saying('0:02 of about 0:05'),
-        word: '0:02',
+        label: '0:02',
       });
       expect(up(990_000)).toMatchObject({ verdict: 'starting', reason: saying('0:10 (expected 0:05)') });
       expect(up(989_000)).toMatchObject({ verdict: 'down', reason: saying('refused') });

@@ -10,7 +10,9 @@ const newsIn = (next: ClusterFacts): readonly string[] =>
 
 test('equal facts mark no node as changed', () => {
   expect(newsIn(facts)).toEqual([]);
-  expect(newsIn({ ...facts, checks: new Map(facts.checks), links: new Map(facts.links) })).toEqual([]);
+  expect(
+    newsIn({ ...facts, checks: new Map(facts.checks), connections: new Map(facts.connections) }),
+  ).toEqual([]);
 });
 
 test('a new poll, snapshot, link state or clock reading marks its node as changed', () => {
@@ -19,7 +21,9 @@ test('a new poll, snapshot, link state or clock reading marks its node as change
   const probed = seen(world, [{ kind: 'probe', check: target.id, result: fail(nowMs, 'refused') }]);
   expect(newsIn(probed.facts)).toEqual(['node02']);
   expect(newsIn(looked(world, 'node03', [unit('iam')]).facts)).toEqual(['node03']);
-  const linked = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: nowMs } }]);
+  const linked = seen(world, [
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: nowMs } },
+  ]);
   expect(newsIn(linked.facts)).toEqual(['node01']);
   expect(newsIn({ ...facts, clocks: new Map([['node03', []]]) })).toEqual(['node03']);
 });

@@ -4,9 +4,9 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { startWarning } from '../../../../src/diagnose/steps/start-warnings.ts';
-import type { Change } from '../../../../src/model/change.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitManifest } from '../../../../src/model/manifest.ts';
+import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../shop.ts';
 import { activeFor, judged, looked, nodeName, START, seen, unit, worldOf } from '../world.ts';
@@ -23,13 +23,13 @@ const clusterOf = (...nodes: readonly Node[]): Cluster =>
       (world, { unit: facts, manifest, changes = [] }, index) => {
         const node = nodeName(index + 1);
         return seen(looked(world, node, [unit('web', activeFor(600_000, 0, facts))]), [
-          { kind: 'link', node, link: { state: 'up', sinceMs: START } },
+          { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
           {
             kind: 'manifest',
             node,
-            answer: { atMs: START, units: [{ unit: 'web.service', parts: [], ...manifest }] },
+            response: { atMs: START, units: [{ unit: 'web.service', parts: [], ...manifest }] },
           },
-          { kind: 'changes', node, answer: { atMs: START, hasJournal: true, changes } },
+          { kind: 'changes', node, response: { atMs: START, hasJournal: true, changes } },
         ]);
       },
       worldOf(nodes.length, undefined, topology),
@@ -70,11 +70,11 @@ describe('a file with which a peer fails to start', () => {
       text: `web on node01 ${warning}`,
     });
     expect(startWarning([restart(cluster)], cluster)).toBe(`web on node01: ${warning}`);
-    expect(restart(clusterOf(replaced, { unit: failed, manifest: program('a1') }, replaced)).typed).toBe(
-      'web',
-    );
     expect(
-      restart(clusterOf(replaced, { unit: failed, manifest: program('b2') }, replaced)).typed,
+      restart(clusterOf(replaced, { unit: failed, manifest: program('a1') }, replaced)).confirmationText,
+    ).toBe('web');
+    expect(
+      restart(clusterOf(replaced, { unit: failed, manifest: program('b2') }, replaced)).confirmationText,
     ).toBeUndefined();
   });
 
@@ -106,7 +106,7 @@ test('a program that is gone is a note in the header', () => {
     {
       kind: 'manifest',
       node: 'node01',
-      answer: {
+      response: {
         atMs: START,
         units: [{ unit: 'web.service', invocation: 'a', ...program(), isProgramMissing: true }],
       },

@@ -7,8 +7,8 @@ import { detectorOf } from '../../../../src/diagnose/detectors/list.ts';
 import { startWarning } from '../../../../src/diagnose/steps/start-warnings.ts';
 import { errorLine } from '../../../../src/logs/deciding-line.ts';
 import type { LogLine, Observation } from '../../../../src/model/observation.ts';
-import { parseHost } from '../../../../src/observe/systemd/host.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseHost } from '../../../../src/observe/host/host-command.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { topologyOf } from '../shop.ts';
 import { judged, looked, rounds, START, seen, type World, worldOf } from '../world.ts';
 
@@ -22,7 +22,9 @@ const node = 'node01';
 const watching = (names: readonly string[], checks = '[]', units = UNITS): World => {
   const services = names.map((name) => `{ name: ${name}, unit: ${name}.service, checks: ${checks} }`);
   const world = worldOf(1, undefined, topologyOf(`{ name: x, services: [${services.join(', ')}] }`));
-  const linked = seen(rounds(world, 3), [{ kind: 'link', node, link: { state: 'up', sinceMs: START } }]);
+  const linked = seen(rounds(world, 3), [
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+  ]);
   return looked(
     linked,
     node,
@@ -57,7 +59,7 @@ test.each(['[]', '[{ id: port, kind: tcp, port: 80 }]'])(
     expect(cluster.headline.cause).toMatch(/^frozen on node01 · frozen/u);
     expect(cluster.warnings).toEqual([]);
     expect(cluster.causes.flatMap((cause) => detectorOf(cause).steps?.(cause, cluster))).toMatchObject([
-      { words: 'thaw frozen on node01', action: { verb: 'thaw' } },
+      { message: 'thaw frozen on node01', action: { verb: 'thaw' } },
     ]);
   },
 );
@@ -124,6 +126,6 @@ test('a broken unit file that has changed on disk needs a daemon-reload', () => 
   const units = UNITS.map((unit) => ({ ...unit, ...broken }));
   const cluster = judged(watching(['well'], '[]', units));
   expect(cluster.causes.flatMap((cause) => detectorOf(cause).steps?.(cause, cluster))).toMatchObject([
-    { words: 'daemon-reload for well on node01', action: { verb: 'daemon-reload' } },
+    { message: 'daemon-reload for well on node01', action: { verb: 'daemon-reload' } },
   ]);
 });

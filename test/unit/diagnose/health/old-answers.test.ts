@@ -1,16 +1,16 @@
 /** The console's own lag excuses the cluster from an alarm, and earns no green. */
 import { expect, test } from 'vitest';
-import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
-import type { OwnLoad } from '../../../../src/model/cluster.ts';
+import type { ConsoleLoad } from '../../../../src/model/cluster.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
-import { timeOf } from '../../../../src/views/frame/header-words.ts';
+import { headerTimeOf } from '../../../../src/views/frame/header-text.ts';
 import { topologyOf } from '../shop.ts';
 import { fail, OPTIONS, pass, START, unit, worldOf } from '../world.ts';
 
-const AT_REST: OwnLoad = { lateShare: 0, lateMs: 0, behindMs: 0, cpuShare: 0 };
-const STARVED: OwnLoad = { lateShare: 0.95, lateMs: 28_000, behindMs: 20_000, cpuShare: 0.01 };
+const AT_REST: ConsoleLoad = { lateShare: 0, lateMs: 0, behindMs: 0, cpuShare: 0 };
+const STARVED: ConsoleLoad = { lateShare: 0.95, lateMs: 28_000, behindMs: 20_000, cpuShare: 0.01 };
 const CHECKED = '{ name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 80 }] }';
 const UNCHECKED = '{ name: web, unit: web.service }';
 
@@ -25,10 +25,10 @@ const consoleOf = (service = CHECKED, intervalMs = 2000) => {
   const options = { ...OPTIONS, intervalMs };
   const store = createAppStore({ topology, inventory, options, mode, nowMs: START, timeZone: 0 });
   const all = inventory.nodes.map(({ name }) => name);
-  const ask = (load: OwnLoad, nodes = all, down = ''): void => {
+  const ask = (load: ConsoleLoad, nodes = all, down = ''): void => {
     const { nowMs } = store.getState();
     const observations = nodes.flatMap((node) => [
-      { kind: 'link', node, link: { state: 'up', sinceMs: START } } as const,
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } } as const,
       { kind: 'units', node, snapshot: { atMs: nowMs, monotonicMs: nowMs, units: [unit('web')] } } as const,
       ...targets
         .filter((target) => target.node === node)
@@ -39,14 +39,14 @@ const consoleOf = (service = CHECKED, intervalMs = 2000) => {
     ]);
     store.dispatch({ kind: 'observed', observations, nowMs, load });
   };
-  const tick = (afterMs: number, load: OwnLoad): void =>
+  const tick = (afterMs: number, load: ConsoleLoad): void =>
     store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + afterMs, load });
-  const run = (seconds: number, load: OwnLoad): void => {
+  const run = (seconds: number, load: ConsoleLoad): void => {
     for (let second = 0; second < seconds; second += 1) tick(1000, load);
   };
   ask(AT_REST);
   const cluster = () => store.getState().cluster;
-  const top = () => [timeOf(store.getState())[1]?.[0], cluster().headline.verdict];
+  const top = () => [headerTimeOf(store.getState())[1]?.[0], cluster().headline.verdict];
   const target = { kind: 'instance', service: 'web', node: 'node01' } as const;
   const plan = () => planAction({ verb: 'restart', target, cluster: cluster(), sudo: false });
   return { ask, tick, run, cluster, top, plan, events: () => store.getState().events };
@@ -60,7 +60,7 @@ test.each([CHECKED, UNCHECKED])(
     run(15, STARVED);
     expect(top()).toEqual(['live', 'ok']);
     const confirmed = plan();
-    expect(confirmed.typed).toBeUndefined();
+    expect(confirmed.confirmationText).toBeUndefined();
     run(1, STARVED);
     ask(STARVED, ['node01', 'node02']);
     expect(top()).toEqual(['stale 16 s', 'unknown']);
@@ -71,7 +71,7 @@ test.each([CHECKED, UNCHECKED])(
     });
     expect(nextAlert(NO_ALERTS, cluster()).alert).toBeUndefined();
     // Old answers do not change the plan, because an action queries the members again before its command.
-    expect(changedSince(confirmed, plan(), 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(confirmed, plan(), 0)).toEqual([]);
     ask(STARVED);
     expect(top()).toEqual(['live', 'ok']);
     expect(

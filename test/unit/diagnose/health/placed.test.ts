@@ -9,7 +9,7 @@ import { diffEvents } from '../../../../src/history/events.ts';
 import type { Verb } from '../../../../src/model/actions/verbs.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { topologyOf } from '../shop.ts';
 import { judged, later, looked, START, seen, unit, type World, worldOf } from '../world.ts';
 
@@ -32,8 +32,8 @@ const siteWith = (...others: readonly string[]): World => {
   ];
   const world = worldOf(3, undefined, topologyOf(`{ name: x, services: [${services.join(', ')}] }`));
   const nodes = world.inventory.nodes.map((node, at) => ({ ...node, name: NODES[at] ?? '' }));
-  const links = new Map(NODES.map((node) => [node, { state: 'up', sinceMs: START } as const]));
-  return { ...world, inventory: { ...world.inventory, nodes }, facts: { ...world.facts, links } };
+  const connections = new Map(NODES.map((node) => [node, { state: 'up', sinceMs: START } as const]));
+  return { ...world, inventory: { ...world.inventory, nodes }, facts: { ...world.facts, connections } };
 };
 const pacemaker = siteWith('corosync', 'pacemaker');
 
@@ -75,10 +75,8 @@ describe.each([
   ['a script', siteWith(), ON],
 ])('a unit that %s places', (_, site, runs) => {
   test('is healthy on one node, and its move is an event', () => {
-    const [before, moved] = [
-      judgedAfter(site, [runs, OFF, OFF]),
-      judgedAfter(site, [runs, OFF, OFF], [OFF, runs, OFF]),
-    ];
+    const before = judgedAfter(site, [runs, OFF, OFF]);
+    const moved = judgedAfter(site, [runs, OFF, OFF], [OFF, runs, OFF]);
     for (const cluster of [before, moved]) {
       expect(cluster.headline).toMatchObject({ verdict: 'ok' });
       expect(cluster.headline.cause).toBeUndefined();
@@ -173,7 +171,7 @@ describe.each([
       ['birch', 1],
     ]);
     expect(rollout.leftOut.map((one) => one.target.node)).toEqual(['ash', 'cedar']);
-    expect(plan(cluster, 'start', 'ash')).toMatchObject({ typed: 'ledger', refusals: [] });
+    expect(plan(cluster, 'start', 'ash')).toMatchObject({ confirmationText: 'ledger', refusals: [] });
   });
 
   test('is not started by a plain yes to the restart of a unit that wants it', () => {
@@ -194,7 +192,7 @@ describe('Pacemaker', () => {
     ['restart', 'birch'],
   ])('is named before a %s on %s', (verb, node) => {
     expect(plan(cluster, verb, node)).toMatchObject({
-      typed: 'ledger',
+      confirmationText: 'ledger',
       hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
     });
   });
@@ -221,7 +219,7 @@ describe('Pacemaker', () => {
       expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
         'Pacemaker stops or moves what it runs on ash',
       ]);
-      expect(plan(cluster, 'restart', 'birch', name).typed).toBe(name);
+      expect(plan(cluster, 'restart', 'birch', name).confirmationText).toBe(name);
     },
   );
 
@@ -258,7 +256,7 @@ describe('a service that nobody places', () => {
 
   test('has a fault where it is stopped, also if it ran disabled on all nodes', () => {
     expect(judgedAfter(siteWith(), [ON, ON, ON]).headline.verdict).toBe('ok');
-    expect(plan(judgedAfter(siteWith(), [ON, ON, ON]), 'restart', 'ash').typed).toBeUndefined();
+    expect(plan(judgedAfter(siteWith(), [ON, ON, ON]), 'restart', 'ash').confirmationText).toBeUndefined();
     expect(causes(judgedAfter(siteWith(), [ON, ON, ON], [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
   });
 
@@ -276,7 +274,7 @@ describe('a service that nobody places', () => {
   });
 
   test('has a fault where it is stopped, if an enabled unit starts it at boot', () => {
-    const answer = [
+    const response = [
       {
         unit: 'shop.service',
         requires: [],
@@ -287,14 +285,15 @@ describe('a service that nobody places', () => {
     ];
     const site = seen(
       siteWith(),
-      NODES.map((node) => ({ kind: 'relations', node, answer })),
+      NODES.map((node) => ({ kind: 'relations', node, response })),
     );
     expect(causes(judgedAfter(site, [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
   });
 });
 
 test('a restart of a stopped unit without [Install] needs the name while it runs elsewhere', () => {
-  const [runs, off] = [{ unitFile: 'static' }, { ...STOPPED, unitFile: 'static' }];
+  const runs = { unitFile: 'static' };
+  const off = { ...STOPPED, unitFile: 'static' };
   expect(plan(judgedAfter(siteWith(), [runs, off, off]), 'restart', 'birch').hazards).toEqual([
     'ledger is stopped on birch, and runs elsewhere: it may be meant to run once',
   ]);

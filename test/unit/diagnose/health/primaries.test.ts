@@ -39,13 +39,17 @@ it('reports a promoted replica beside its primary as an outage that only a perso
     sentence: 'db has two primaries: node01 and node02.',
   });
   expect(cluster.causes).toMatchObject([{ kind: 'split', nodes: ['node01', 'node02'], verdict: 'down' }]);
-  expect(nextSteps(cluster).map(({ words, action }) => [words, action])).toEqual([
+  expect(nextSteps(cluster).map(({ message, action }) => [message, action])).toEqual([
     ['compare the data on node01 and node02, and keep only one primary', undefined],
   ]);
 });
 
 it('notifies of them although another outage was reported a moment ago', () => {
-  const reported = { grade: 'down', about: 'stopped', atMs: new Map([['stopped', pair.nowMs]]) } as const;
+  const reported = {
+    grade: 'down',
+    topic: 'stopped',
+    reportedAtMs: new Map([['stopped', pair.nowMs]]),
+  } as const;
   expect(nextAlert(reported, judged(after(pair, 40, PRIMARY, PRIMARY))).alert?.sentence).toBe(
     'db has two primaries: node01 and node02.',
   );

@@ -64,7 +64,7 @@ describe('a quorum that holds', () => {
       expected: 3,
       needed: 2,
       votes: 3,
-      standing: 'held',
+      status: 'held',
       everHeld: true,
       leader: 'node01',
       faults: [],
@@ -74,7 +74,7 @@ describe('a quorum that holds', () => {
   test('is degraded when a member is missing, and shows the count', () => {
     const state = chainfire(rounds(healthy(), 2, roles({ node03: 'silent' })));
     expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
-    expect(state.quorum).toMatchObject({ standing: 'held', votes: 2 });
+    expect(state.quorum).toMatchObject({ status: 'held', votes: 2 });
   });
 
   test('loses the vote of a member on an unreachable node', () => {
@@ -102,12 +102,12 @@ describe('a quorum that holds', () => {
     const first = chainfire(
       round(electing, roles({ node01: 'silent', node02: 'candidate', node03: 'follower' })),
     );
-    expect(first.quorum).toMatchObject({ standing: 'held', faults: [{ kind: 'no-leader' }] });
+    expect(first.quorum).toMatchObject({ status: 'held', faults: [{ kind: 'no-leader' }] });
     const stuck = rounds(electing, 2, roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
     expect(chainfire(stuck)).toMatchObject({
       verdict: 'down',
       reason: saying('no leader, 2 of 3 votes'),
-      quorum: { standing: 'lost', votes: 2 },
+      quorum: { status: 'lost', votes: 2 },
     });
     expect(judged(stuck).headline.sentence).toBe('Chainfire has no leader: 2 of 3 members answer.');
   });
@@ -130,7 +130,7 @@ describe('a faulty group', () => {
     const state = judged(split);
     const concurrent = {
       verdict: 'degraded',
-      word: 'leader',
+      label: 'leader',
       reason: { kind: 'two-leaders', nodes: ['node01', 'node02'] },
     };
     for (const node of ['node01', 'node02'] as const) {
@@ -166,7 +166,7 @@ describe('a faulty group', () => {
     expect(counts).toMatchObject({ ok: instances.size - 1, degraded: 1 });
     expect(instances.get('chainfire@node02')).toMatchObject({
       verdict: 'degraded',
-      word: 'size 5',
+      label: 'size 5',
       reason: saying('says 5 members, most say 3'),
       split: 'sizes',
     });
@@ -175,7 +175,7 @@ describe('a faulty group', () => {
   test('has only followers and no leader', () => {
     const world = rounds(healthy(), 2, roles({ node01: 'follower', node02: 'follower', node03: 'follower' }));
     expect(chainfire(world)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
-    expect(chainfire(world).quorum.standing).toBe('held');
+    expect(chainfire(world).quorum.status).toBe('held');
   });
 });
 
@@ -193,7 +193,7 @@ describe('a group that is larger than the inventory', () => {
       expected: 5,
       needed: 3,
       votes: 3,
-      standing: 'held',
+      status: 'held',
       faults: [beyond(5, 3)],
     });
     expect(judged(rounds(worldOf(3), 3, five())).verdict).toBe('ok');
@@ -201,16 +201,16 @@ describe('a group that is larger than the inventory', () => {
 
   test('is healthy without a visible leader, which may be outside the inventory', () => {
     const state = chainfire(rounds(worldOf(3), 4, five({ node01: 'follower' })));
-    expect(state).toMatchObject({ verdict: 'ok', quorum: { standing: 'held', faults: [beyond(5, 3)] } });
-    expect(chainfire(rounds(worldOf(2), 4, five())).quorum).toMatchObject({ standing: 'held', needed: 3 });
+    expect(state).toMatchObject({ verdict: 'ok', quorum: { status: 'held', faults: [beyond(5, 3)] } });
+    expect(chainfire(rounds(worldOf(2), 4, five())).quorum).toMatchObject({ status: 'held', needed: 3 });
   });
 
   test('has an unknown quorum while members outside the inventory may hold it', () => {
     const state = chainfire(rounds(rounds(worldOf(3), 3, five()), 3, five({ node03: 'silent' })));
-    expect(state).toMatchObject({ verdict: 'degraded', quorum: { standing: 'unknown', votes: 2 } });
+    expect(state).toMatchObject({ verdict: 'degraded', quorum: { status: 'unknown', votes: 2 } });
     const none = five({ node01: 'silent', node02: 'silent', node03: 'silent' });
     expect(chainfire(rounds(rounds(worldOf(3), 3, five()), 3, none)).quorum).toMatchObject({
-      standing: 'lost',
+      status: 'lost',
       expected: 5,
       votes: 0,
     });
@@ -248,10 +248,10 @@ describe('the voters of a group', () => {
 
   test('hold the quorum with two of three, however many learners there are', () => {
     const two = rounds(rounds(worldOf(5), 3, five()), 3, five({ node03: 'silent' }));
-    expect(chainfire(two).quorum).toMatchObject({ standing: 'held', expected: 3, votes: 2 });
+    expect(chainfire(two).quorum).toMatchObject({ status: 'held', expected: 3, votes: 2 });
     // The same without an earlier poll of all voters.
     expect(chainfire(rounds(worldOf(5), 3, five({ node03: 'silent' }))).quorum).toMatchObject({
-      standing: 'held',
+      status: 'held',
       expected: 3,
       votes: 2,
     });
@@ -299,7 +299,7 @@ describe('the voters of a group', () => {
     const known = rounds(worldOf(5), 3, five());
     const state = judged(rounds(known, 3, five({ node05: 'silent' })));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({
-      standing: 'held',
+      status: 'held',
       expected: 3,
       votes: 3,
       voteless: ['node04', 'node05'],
@@ -312,7 +312,7 @@ describe('the voters of a group', () => {
 
   test('may include a member that has never answered', () => {
     const state = chainfire(rounds(worldOf(5), 3, five({ node05: 'silent' })));
-    expect(state.quorum).toMatchObject({ standing: 'held', expected: 4, needed: 3, votes: 3 });
+    expect(state.quorum).toMatchObject({ status: 'held', expected: 4, needed: 3, votes: 3 });
   });
 
   test('include those that are down: with two of five down, three are still needed', () => {
@@ -320,14 +320,14 @@ describe('the voters of a group', () => {
     const all = rounds(worldOf(5), 3, five(voters, 5));
     // Some programs state only the number of members that are up.
     const three = rounds(all, 3, five({ node04: 'silent', node05: 'silent' }, 3));
-    expect(chainfire(three).quorum).toMatchObject({ standing: 'held', expected: 5, needed: 3, votes: 3 });
+    expect(chainfire(three).quorum).toMatchObject({ status: 'held', expected: 5, needed: 3, votes: 3 });
     const two = five({ node03: 'silent', node04: 'silent', node05: 'silent' }, 2);
     expect(chainfire(rounds(three, 3, two)).quorum).toMatchObject({
-      standing: 'lost',
+      status: 'lost',
       expected: 5,
       votes: 2,
     });
-    expect(chainfire(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ standing: 'lost', expected: 5 });
+    expect(chainfire(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ status: 'lost', expected: 5 });
   });
 
   test('include a promoted learner, even when it is unreachable by then', () => {
@@ -335,7 +335,7 @@ describe('the voters of a group', () => {
     const promoted = rounds(before, 3, five({ node04: 'follower' }, 4));
     expect(chainfire(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
     const unseen = chainfire(rounds(before, 3, five({ node04: 'dark' }, 4)));
-    expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, standing: 'held' });
+    expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, status: 'held' });
   });
 
   test('may have a leader outside the inventory when the service states no group size', () => {
@@ -348,12 +348,12 @@ describe('the voters of a group', () => {
     const late = rounds(early, 6, followers());
     expect(judged(late).services.get('flaredb')).toMatchObject({
       verdict: 'ok',
-      quorum: { standing: 'held', faults: [{ kind: 'leader-elsewhere' }] },
+      quorum: { status: 'held', faults: [{ kind: 'leader-elsewhere' }] },
     });
     // The members outside the inventory may hold the quorum.
     expect(judged(rounds(late, 3, followers('node02'))).services.get('flaredb')).toMatchObject({
       verdict: 'degraded',
-      quorum: { standing: 'unknown', votes: 1 },
+      quorum: { status: 'unknown', votes: 1 },
     });
   });
 });
@@ -364,23 +364,23 @@ describe('a lost quorum', () => {
   test('has too few votes, although one member answers', () => {
     const state = chainfire(rounds(healthy(), 2, lost));
     expect(state).toMatchObject({ verdict: 'down', reason: { kind: 'no-quorum', votes: 1, expected: 3 } });
-    expect(state.quorum).toMatchObject({ standing: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
+    expect(state.quorum).toMatchObject({ status: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
   });
 
   test('does not count members on unreachable nodes', () => {
     const state = chainfire(rounds(healthy(), 2, roles({ node02: 'dark', node03: 'dark' })));
-    expect(state.quorum).toMatchObject({ standing: 'lost', votes: 1 });
+    expect(state.quorum).toMatchObject({ status: 'lost', votes: 1 });
   });
 
   test('stays lost while its members are starting', () => {
     const world = rounds(healthy(), 2, lost);
     const coming = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 999_000 });
     const state = chainfire(looked(looked(world, 'node02', [coming]), 'node03', [coming]));
-    expect(state.quorum.standing).toBe('lost');
+    expect(state.quorum.status).toBe('lost');
   });
 
   test('is recognised in the first polls when no member is starting', () => {
-    expect(chainfire(rounds(worldOf(3), 2, lost)).quorum.standing).toBe('lost');
+    expect(chainfire(rounds(worldOf(3), 2, lost)).quorum.status).toBe('lost');
   });
 });
 
@@ -436,10 +436,10 @@ describe('a quorum that is not held', () => {
       );
     const failed = all(silent, { active: 'failed', sub: 'failed', result: 'exit-code' });
     const lost = { ...failed, previous: judged(failed) };
-    expect(chainfire(lost).quorum.standing).toBe('lost');
+    expect(chainfire(lost).quorum.status).toBe('lost');
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: 996_000 } as const;
-    expect(chainfire(all(lost, { ...starting, restarts: 1 })).quorum.standing).toBe('lost');
-    expect(chainfire(all(lost, { ...starting, restarts: 0 })).quorum.standing).toBe('forming');
+    expect(chainfire(all(lost, { ...starting, restarts: 1 })).quorum.status).toBe('lost');
+    expect(chainfire(all(lost, { ...starting, restarts: 0 })).quorum.status).toBe('forming');
   });
 
   test('is lost when it was held before, also after a time without data', () => {
@@ -451,15 +451,15 @@ describe('a quorum that is not held', () => {
       roles({ node01: 'silent', node02: 'silent', node03: 'silent' }),
     );
     const world = ['node01', 'node02', 'node03'].reduce((state, node) => looked(state, node, [coming]), back);
-    expect(chainfire(world).quorum.standing).toBe('lost');
+    expect(chainfire(world).quorum.status).toBe('lost');
   });
 
   test('is unknown while its members have no data', () => {
-    expect(chainfire(worldOf(3)).quorum.standing).toBe('unknown');
+    expect(chainfire(worldOf(3)).quorum.status).toBe('unknown');
     expect(chainfire(worldOf(3))).toMatchObject({ verdict: 'unknown', reason: saying('no data yet') });
   });
 
   test('is unknown when the data of its members is stale', () => {
-    expect(chainfire(later(healthy(), 60_000)).quorum).toMatchObject({ standing: 'unknown', votes: 0 });
+    expect(chainfire(later(healthy(), 60_000)).quorum).toMatchObject({ status: 'unknown', votes: 0 });
   });
 });

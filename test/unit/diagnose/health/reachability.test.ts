@@ -1,6 +1,6 @@
 /** When a node counts as silent, with checks of different intervals. */
 import { expect, it } from 'vitest';
-import { answering } from '../../../../src/diagnose/health/reachability.ts';
+import { responsivenessOf } from '../../../../src/diagnose/health/reachability.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
 import { fail, judged, pass, seen, worldOf } from '../world.ts';
 
@@ -30,10 +30,10 @@ it('a node is silent since its first timeout, not since an earlier refusal', () 
     ...rare,
     target: { ...target, spec: { ...target.spec, intervalMs: 60_000 } },
   };
-  expect(answering([refusedThenSilent], schedule)).toMatchObject({
-    answers: false,
+  expect(responsivenessOf([refusedThenSilent], schedule)).toMatchObject({
+    responds: false,
     unreachableSinceMs: 5000,
   });
   // The rarely polled check passed before the other one went silent.
-  expect(answering([refusedThenSilent, rarely], schedule)).toMatchObject({ answers: false });
+  expect(responsivenessOf([refusedThenSilent, rarely], schedule)).toMatchObject({ responds: false });
 });

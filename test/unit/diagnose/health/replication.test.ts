@@ -55,7 +55,7 @@ describe('a replica that receives nothing', () => {
     const cluster = judged(world);
     expect(verdicts(world)).toBe('ok ok degraded');
     expect(reasonText(cluster.instances.get('db@node03')?.reason)).toBe('replica lacks writes of node01');
-    expect(cluster.services.get('db')?.quorum).toMatchObject({ votes: 2, standing: 'held' });
+    expect(cluster.services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
     expect(cluster.causes.map(({ where }) => where)).toEqual(['db on node03']);
     expect(verdicts(round(world, writing()))).toBe('ok ok ok');
   });
@@ -69,7 +69,7 @@ describe('a replica that receives nothing', () => {
   it('raises no alarm for the seconds of a failover, but is no spare meanwhile', () => {
     const world = rounds(well(), 7, writing({ node03: stuck }, 1));
     expect(verdicts(world)).toBe('ok ok ok');
-    expect(plan(world)).toMatchObject({ typed: 'db', hazards: [NOT_CURRENT] });
+    expect(plan(world)).toMatchObject({ confirmationText: 'db', hazards: [NOT_CURRENT] });
   });
 
   it('holds up a rollout until it has caught up', () => {
@@ -89,7 +89,7 @@ describe('a replica of a busy primary', () => {
       left > 0;
       left -= 1, world = round(world, answers)
     )
-      expect([verdicts(world), plan(world).typed]).toEqual(['ok ok ok', undefined]);
+      expect([verdicts(world), plan(world).confirmationText]).toEqual(['ok ok ok', undefined]);
   });
 
   it('does not count as stalled because one answer is judged twice', () => {
@@ -117,7 +117,7 @@ describe('a replica of a busy primary', () => {
 
 describe('an action on a primary', () => {
   it('needs no name if all replicas are current, unless it kills', () => {
-    expect(plan(well()).typed).toBeUndefined();
+    expect(plan(well()).confirmationText).toBeUndefined();
     expect(plan(well(), 'node01', 'kill').hazards).toEqual([expect.stringContaining('no time to update')]);
   });
 

@@ -18,7 +18,7 @@ const STOPPED = { active: 'inactive', sub: 'dead' };
 const PURGED = { ...STOPPED, load: 'not-found', unitFile: undefined };
 const DISABLED = { ...STOPPED, unitFile: 'disabled' };
 
-const worldWith = (service: string, facts: Partial<UnitFacts>, on = ['node03'], isFound = true) =>
+const worldWith = (service: string, facts: Partial<UnitFacts>, on = ['node03'], isDiscovered = true) =>
   NODES.reduce(
     (world, node) => {
       const changed = (name: string) => (name === service && on.includes(node) ? facts : {});
@@ -28,7 +28,7 @@ const worldWith = (service: string, facts: Partial<UnitFacts>, on = ['node03'], 
         written.services.map(({ name }) => unit(name, { unitFile: 'enabled', ...changed(name) })),
       );
     },
-    rounds(worldOf(3, undefined, isFound ? { ...written, isFound } : written), 8),
+    rounds(worldOf(3, undefined, isDiscovered ? { ...written, isDiscovered } : written), 8),
   );
 
 test.each([
@@ -74,8 +74,8 @@ test('restarts are no fault of a unit that has had them all day', () => {
   const world = worldWith('cache', {});
   const after = (count: number) => {
     const rhythm = { count, firstMs: world.nowMs - count * 120_000, lastMs: world.nowMs };
-    const answer = { series: new Map([['cache.service', rhythm]]) };
-    return judged(seen(world, [{ kind: 'restarts', node: 'node01', answer }])).verdict;
+    const response = { series: new Map([['cache.service', rhythm]]) };
+    return judged(seen(world, [{ kind: 'restarts', node: 'node01', response }])).verdict;
   };
   expect([after(5), after(700)]).toEqual(['degraded', 'ok']);
 });
@@ -89,7 +89,7 @@ test('a server that was never enabled is missed when it ends', () => {
 
 describe('a disabled service that is stopped after a reboot', () => {
   const RUNNING = { unitFile: 'disabled' };
-  const fresh = (nodes = 1) => worldOf(nodes, ['cache'], { ...written, isFound: true });
+  const fresh = (nodes = 1) => worldOf(nodes, ['cache'], { ...written, isDiscovered: true });
   const poll = (
     world: World,
     bootId: string,

@@ -1,6 +1,6 @@
 /** The verdict of a service of which some members are down, unreachable or blocked. */
 import { describe, expect, test } from 'vitest';
-import { judgeService } from '../../../../src/diagnose/health/rollup.ts';
+import { evaluateService } from '../../../../src/diagnose/health/rollup.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { type Answers, fail, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
@@ -39,7 +39,7 @@ describe('a service on unreachable nodes', () => {
 
   test('keeps its quorum, and loses no capability', () => {
     const state = judged(rounds(rounds(worldOf(3), 3), 2, darkOn('node02')));
-    expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
+    expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
     const standing = Object.fromEntries(state.capabilities.map(({ id, state: is }) => [id, is]));
     expect(standing).toMatchObject({ authentication: 'at-risk', dns: 'works', pods: 'degraded' });
@@ -53,7 +53,7 @@ describe('a service on unreachable nodes', () => {
       { ...member, node: 'node02', verdict: 'unknown' as const, unreachable: true },
       { ...member, node: 'node03', verdict: 'unknown' as const },
     ];
-    expect(judgeService(members, undefined)).toEqual({
+    expect(evaluateService(members, undefined)).toEqual({
       verdict: 'unknown',
       reason: saying('2 of 3 unknown'),
     });
@@ -69,7 +69,7 @@ describe('a service that is blocked on some nodes', () => {
     expect(reported(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
     expect(reported(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
     const state = judged(world);
-    expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
+    expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.instances.get('iam@node03')?.verdict).toBe('blocked');
     expect(state.causes.map(({ where }) => where)).toEqual(['chainfire on node03']);
   });
@@ -95,7 +95,7 @@ describe('a service that is blocked on some nodes', () => {
     expected: 3,
     needed: 2,
     votes: 1,
-    standing: 'forming',
+    status: 'forming',
     members: ['node01'],
     faults: [],
   } as const;
@@ -105,10 +105,10 @@ describe('a service that is blocked on some nodes', () => {
     [
       'a member without a quorum has to be polled again',
       membersWith('unknown', 'blocked', 'blocked'),
-      { ...forming, votes: 0, standing: 'lost' as const },
+      { ...forming, votes: 0, status: 'lost' as const },
     ],
   ])('is blocked while %s', (_, members, quorum) => {
-    expect(judgeService(members, quorum)).toMatchObject({
+    expect(evaluateService(members, quorum)).toMatchObject({
       verdict: 'blocked',
       reason: saying('by chainfire'),
     });

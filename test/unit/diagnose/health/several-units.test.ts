@@ -6,8 +6,8 @@ import { failed, forgotten, poolWorld, stopped } from '../../../helpers/worker-p
 import { instanceIn, judged } from '../world.ts';
 
 const workers = (...parts: Parameters<typeof poolWorld>) => {
-  const { verdict, word, reason } = instanceIn(poolWorld(...parts), 'worker@node01');
-  return [verdict, word, reasonText(reason)];
+  const { verdict, label, reason } = instanceIn(poolWorld(...parts), 'worker@node01');
+  return [verdict, label, reasonText(reason)];
 };
 
 describe('an instance that consists of several units', () => {

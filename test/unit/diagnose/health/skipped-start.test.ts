@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { skippedBy } from '../../../../src/model/unit.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { skippedBy } from '../../../../src/model/unit-state.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 
 const unit = (properties: string): UnitFacts => {
   const text = `Id=step.service\nLoadState=loaded\nSubState=dead\nResult=success\n${properties}\n\n`;

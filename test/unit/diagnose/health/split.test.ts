@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
-import { ownVerdict, stillSplit } from '../../../../src/diagnose/health/split.ts';
+import { remainingSplitText, verdictIgnoringSplit } from '../../../../src/diagnose/health/split.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -38,12 +38,12 @@ test('a member that contradicts its group does not count as healthy', () => {
       const { services, instances, nodes, counts, causes } = judged(world);
       const { quorum } = services.get('chainfire') ?? {};
       const rivals = quorum?.faults.flatMap((one) => (one.kind === 'two-leaders' ? one.nodes : [])) ?? [];
-      if (rivals.length > 0) standings.add(quorum?.standing ?? '');
+      if (rivals.length > 0) standings.add(quorum?.status ?? '');
       for (const one of instances.values()) {
         if (one.split === undefined) continue;
         kinds.add(one.split);
         expect(one).toMatchObject({ service: 'chainfire', verdict: 'degraded' });
-        expect(ownVerdict(one)).toBe('ok');
+        expect(verdictIgnoringSplit(one)).toBe('ok');
         expect(one.checks.every(({ verdict }) => verdict === 'ok')).toBe(true);
         expect(nodes.get(one.node)?.verdict).not.toBe('ok');
         expect(causeOf({ causes }, one)).toMatchObject({ kind: 'split' });
@@ -93,14 +93,15 @@ const between = (before: Cluster, after: Cluster): readonly string[] =>
 describe('two leaders whose group loses its quorum', () => {
   const split = rounds(rounds(worldOf(5), 3), 3, twoLead('node04', 'node05'));
   const lost = rounds(split, 3, twoLead('node03', 'node04', 'node05'));
-  const [before, after] = [judged(split), judged(lost)];
+  const before = judged(split);
+  const after = judged(lost);
 
   test('are still reported as two leaders', () => {
-    expect(before.services.get('chainfire')?.quorum?.standing).toBe('held');
+    expect(before.services.get('chainfire')?.quorum?.status).toBe('held');
     expect(after.services.get('chainfire')).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-quorum', votes: 2, expected: 5 },
-      quorum: { standing: 'lost' },
+      quorum: { status: 'lost' },
     });
     for (const node of ['node01', 'node02']) {
       expect(after.instances.get(`chainfire@${node}`)).toMatchObject({
@@ -159,7 +160,7 @@ test('two leaders are reported even when the other members have no new data', ()
   expect(state.services.get('chainfire')).toMatchObject({
     verdict: 'down',
     reason: saying('two leaders: node01, node02'),
-    quorum: { standing: 'unknown' },
+    quorum: { status: 'unknown' },
   });
   expect(state.instances.get('chainfire@node01')).toMatchObject({
     verdict: 'degraded',
@@ -232,7 +233,7 @@ describe('a member with a different group size', () => {
     );
     expect(sizeText(['node01'], new Map([['node01', 1]]))).toBe('says 1 member');
     const group = (...sizes: readonly number[]) => judged(counting(...sizes)).services.get('chainfire');
-    expect(stillSplit(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
-    expect(stillSplit(group(5, 5, 5, 5, 5))).toBe('');
+    expect(remainingSplitText(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
+    expect(remainingSplitText(group(5, 5, 5, 5, 5))).toBe('');
   });
 });

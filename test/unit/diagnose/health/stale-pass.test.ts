@@ -41,7 +41,7 @@ const only = (failing: boolean) => (target: { readonly instance: string }, atMs:
 describe('a unit that systemd reports as down', () => {
   test('is down at once, although its checks have just passed', () => {
     const world = pushed(later(healthy(), 520), STOPPED);
-    expect(state(world)).toMatchObject({ verdict: 'down', word: 'stopped' });
+    expect(state(world)).toMatchObject({ verdict: 'down', label: 'stopped' });
     expect(state(world)?.checks[0]).toMatchObject({ verdict: 'failing', reason: saying('its unit is down') });
   });
 

@@ -30,15 +30,15 @@ const atWork = { ...backup, active: 'activating', sub: 'start' };
 
 describe('a unit that a timer or a socket starts', () => {
   test('is well while it waits for them', () => {
-    expect(stateOf(backup)).toMatchObject({ verdict: 'ok', word: 'on call' });
-    expect(stateOf({ ...backup, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', word: 'done' });
+    expect(stateOf(backup)).toMatchObject({ verdict: 'ok', label: 'on call' });
+    expect(stateOf({ ...backup, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', label: 'done' });
     expect(
       stateOf({ ...dead, type: 'notify', triggers: [{ unit: 'x.socket', active: 'active' }] }),
-    ).toMatchObject({ verdict: 'ok', word: 'on call' });
+    ).toMatchObject({ verdict: 'ok', label: 'on call' });
   });
 
   test('is well at work, however long that takes', () => {
-    expect(stateOf({ ...atWork, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', word: 'running' });
+    expect(stateOf({ ...atWork, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', label: 'running' });
   });
 
   test('is degraded while it still runs though its timer should have started it again', () => {
@@ -49,13 +49,13 @@ describe('a unit that a timer or a socket starts', () => {
     const late = running(900_000, 600_000);
     const cluster = judged(late);
     expect(cluster.instances.get('plasmavmc@node02')).toMatchObject({
-      ...{ verdict: 'degraded', word: 'hangs?' },
+      ...{ verdict: 'degraded', label: 'hangs?' },
       reason: saying('still runs though its next run is due'),
     });
-    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
+    expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'stop plasmavmc on node02 if its log says nothing new',
     ]);
-    const well = { verdict: 'ok', word: 'running' };
+    const well = { verdict: 'ok', label: 'running' };
     expect(judged(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
     expect(judged(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
   });
@@ -71,7 +71,7 @@ describe('a unit that a timer or a socket starts', () => {
     const units = [unit('dump', hanging), unit('sync', hanging)];
     const world = looked(rounds(worldOf(1, undefined, jobs), 1), 'node01', units);
     const steps = nextSteps(judged(world));
-    expect(steps.map(({ words }) => words)).toEqual([
+    expect(steps.map(({ message }) => message)).toEqual([
       'stop dump on node01 if its log says nothing new',
       'stop sync on node01 if its log says nothing new',
     ]);
@@ -81,7 +81,7 @@ describe('a unit that a timer or a socket starts', () => {
   test('is down if its timer is stopped, because nothing will start it', () => {
     expect(stateOf({ ...backup, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
       verdict: 'down',
-      word: 'no timer',
+      label: 'no timer',
       reason: saying('plasmavmc.timer is stopped'),
     });
   });

@@ -43,10 +43,10 @@ const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
 ];
 
 describe('a unit that systemd cannot start', () => {
-  test.each(FAULTS)('has the load state %s', (load, word, reason, yet, advice) => {
+  test.each(FAULTS)('has the load state %s', (load, label, reason, yet, advice) => {
     expect(withUnit(silent(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
       verdict: 'down',
-      word,
+      label,
       reason: saying(reason),
     });
     expect(withUnit(healthy(), { load, active: 'active' })).toMatchObject({
@@ -66,7 +66,7 @@ describe('a note on a unit file', () => {
   test('says that a disabled unit will not start at boot', () => {
     expect(withUnit(healthy(), { unitFile: 'disabled' })).toMatchObject({
       verdict: 'ok',
-      word: '4 ms',
+      label: '4 ms',
       reason: saying('disabled: will not start at boot'),
     });
     expect(unitNotes(unit('plasmavmc', { unitFile: 'disabled' }))[0]?.advice).toContain(

@@ -1,6 +1,6 @@
 /** The units that a start of the boot target brings back, from the snapshot of a node. */
 import { describe, expect, it } from 'vitest';
-import { deadUnits, nothingToStart } from '../../../../src/diagnose/health/units-to-start.ts';
+import { nothingToStartText, predictBringUp } from '../../../../src/diagnose/health/units-to-start.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { watchedUnits } from '../../../../src/model/topology/graph.ts';
 import { inventoryOf, topology } from '../../act/world.ts';
@@ -20,7 +20,7 @@ const deadIn = (
     result: 'success',
     ...changes[unit],
   }));
-  return deadUnits(topology, node, { atMs: 0, units }, new Map(Object.entries(conditions)));
+  return predictBringUp(topology, node, { atMs: 0, units }, new Map(Object.entries(conditions)));
 };
 
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
@@ -121,9 +121,9 @@ describe('the inactive units of a node', () => {
   });
 
   it('are explained when none of them can be started', () => {
-    expect(nothingToStart('node02', [])).toBe('nothing is down on node02');
+    expect(nothingToStartText('node02', [])).toBe('nothing is down on node02');
     const { leftDown } = deadIn({ 'flaredb.service': FAILED, 'iam.service': DEAD });
-    expect(nothingToStart('node02', leftDown)).toBe(
+    expect(nothingToStartText('node02', leftDown)).toBe(
       'nothing to start on node02: flaredb has failed and iam requires flaredb',
     );
   });

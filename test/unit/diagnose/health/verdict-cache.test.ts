@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SNAPSHOT_FRESH_MS } from '../../../../src/model/unit.ts';
+import { SNAPSHOT_FRESH_MS } from '../../../../src/model/unit-state.ts';
 import { topologyOf } from '../shop.ts';
 import { instanceIn, judged, later, looked, round, rounds, unit, worldOf } from '../world.ts';
 

@@ -5,7 +5,7 @@ import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { hasNoUserImpact } from '../../../../src/diagnose/impact/evidence.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { membersOf } from '../../../../src/model/lookup.ts';
-import { hardClosure } from '../../../../src/model/topology/graph.ts';
+import { allHardDependencies } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { NO_USER_IMPACT, pattern } from '../../../helpers/screen-text.ts';
@@ -28,7 +28,7 @@ test.each([
   ['the impact and who takes over are written down', store([IMPACT, SPARE]), `${NO_USER_IMPACT}: ${COUNT}`],
   ['the impact is not written down', store([SPARE]), COUNT],
   ['the others may be standbys', store([IMPACT]), COUNT],
-  ['no file describes the cluster', { ...store([IMPACT, SPARE]), isFound: true as const }, COUNT],
+  ['no file describes the cluster', { ...store([IMPACT, SPARE]), isDiscovered: true as const }, COUNT],
 ])('where %s', (_, topology, users) => {
   expect(after(topology, silentOn('db@node02')).headline.users).toBe(users);
 });
@@ -92,7 +92,7 @@ test('whenever the header claims it, no capability suffers and nothing fails for
     for (const { state } of cluster.capabilities) expect(['works', 'at-risk']).toContain(state);
     for (const { name } of topology.services) {
       expect(outOn(name).length).toBeLessThan(3);
-      const below = hardClosure(topology, name).flatMap(outOn);
+      const below = allHardDependencies(topology, name).flatMap(outOn);
       if (below.length > 0) expect(below).toEqual(expect.arrayContaining(outOn(name)));
     }
   }
@@ -103,7 +103,9 @@ test.each([
   ['the one that has failed', 'node02', true],
 ])('new errors in the journal of %s', (_, node, isProved) => {
   const start = worldOf(3, undefined, store([IMPACT, SPARE]));
-  const linked = seen(start, [{ kind: 'link', node, link: { state: 'up', sinceMs: start.nowMs } }]);
+  const linked = seen(start, [
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: start.nowMs } },
+  ]);
   const cluster = judged(rounds(rounds(linked, 3), 4, silentOn('db@node02')));
   const error = {
     unit: 'db.service',

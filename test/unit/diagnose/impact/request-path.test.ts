@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
 import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/request-path.ts';
-import { judge } from '../../../../src/diagnose/judge.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
@@ -45,9 +45,9 @@ describe('a request', () => {
     expect(path).toMatchObject({
       state: 'passes',
       sentence: 'A create-VM request would succeed.',
-      meanwhile: [],
+      fallbacks: [],
     });
-    expect(path.diesAt).toBeUndefined();
+    expect(path.failsAt).toBeUndefined();
   });
 
   test('succeeds while every service on its path has enough working instances', () => {
@@ -66,9 +66,9 @@ describe('a request', () => {
     ]);
     expect(path).toMatchObject({
       sentence: 'A create-VM request fails at IAM: FlareDB has no quorum.',
-      diesAt: 'iam',
-      behind: ['plasmavmc', 'chainfire', 'lightningstor', 'novanet', 'flashdns'],
-      meanwhile: [{ service: 'flaredb', text: 'Cached tokens remain valid' }],
+      failsAt: 'iam',
+      workingDownstream: ['plasmavmc', 'chainfire', 'lightningstor', 'novanet', 'flashdns'],
+      fallbacks: [{ service: 'flaredb', text: 'Cached tokens remain valid' }],
     });
   });
 
@@ -81,9 +81,9 @@ describe('a request', () => {
       return refused('chainfire@node02', 'chainfire@node03')(target, atMs);
     });
     expect(path.sentence).toBe('A create-VM request fails at IAM: Chainfire has no quorum.');
-    expect(path.behind).toEqual(['plasmavmc', 'lightningstor', 'novanet', 'flashdns']);
+    expect(path.workingDownstream).toEqual(['plasmavmc', 'lightningstor', 'novanet', 'flashdns']);
     expect(path.hops.map((hop) => hop.verdict).slice(1, 5)).toEqual(['blocked', 'blocked', 'ok', 'down']);
-    expect(path.meanwhile.map(({ text }) => text)).toEqual([
+    expect(path.fallbacks.map(({ text }) => text)).toEqual([
       'Cached tokens remain valid until they expire',
       'Cached tokens remain valid',
       'Existing VMs keep running',
@@ -95,8 +95,8 @@ describe('a request', () => {
     ['plasmavmc', 'A create-VM request fails at PlasmaVMC: down on all 3 nodes.', 'plasmavmc'],
     ['chainfire', 'A create-VM request fails at PlasmaVMC: Chainfire has no quorum.', 'plasmavmc'],
     ['flashdns', 'A create-VM request fails at NovaNET: FlashDNS is down on all 3 nodes.', 'novanet'],
-  ])('fails without %s, and the sentence says where', (service, sentence, diesAt) => {
-    expect(having(refused(service))).toMatchObject({ state: 'dead', sentence, diesAt });
+  ])('fails without %s, and the sentence says where', (service, sentence, failsAt) => {
+    expect(having(refused(service))).toMatchObject({ state: 'dead', sentence, failsAt });
   });
 
   test('does not need services outside its path', () => {
@@ -153,7 +153,7 @@ describe('a request', () => {
     const path = having((_target, atMs) => fail(atMs, 'timeout'));
     expect(path.sentence).toBe('It is not known if a create-VM request gets past FiberLB.');
     expect(path.hops[0]?.why).toBe('no node answers');
-    expect(path.diesAt).toBeUndefined();
+    expect(path.failsAt).toBeUndefined();
   });
 
   test('marks a service as not watched if no watched node runs it', () => {
@@ -184,7 +184,7 @@ test.each(worldOf().topology.services.map(({ name }) => name))(
     const units = polled.topology.services.map(({ name }) => unit(name));
     const healthy = polled.inventory.nodes.reduce((world, { name }) => looked(world, name, units), polled);
     const { sentence, during } = whatIf(judged(healthy), { kind: 'service', service });
-    expectAgreement(judge({ ...during, nowMs: during.atMs }));
+    expectAgreement(evaluateCluster({ ...during, nowMs: during.atMs }));
     expect(/New VMs[^.]* would fail/u.test(sentence)).toBe(having(refused(service)).state === 'dead');
   },
 );
@@ -210,7 +210,7 @@ test('any history gives a sentence of one line, and hops are reached only up to 
           expect(hop.reached).toBe(died < 0 || index <= died);
           expect(hop.why === '').toBe(hop.state === 'passes' || hop.state === 'unwatched');
         });
-        expect(path.diesAt !== undefined).toBe(path.state === 'dead');
+        expect(path.failsAt !== undefined).toBe(path.state === 'dead');
       }
     }),
     { numRuns: cases(100) },

@@ -12,7 +12,7 @@ import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { Cluster, ClusterHealth } from '../../../../src/model/cluster.ts';
-import { formatProblems } from '../../../../src/model/problem.ts';
+import { formatProblems } from '../../../../src/model/config-problem.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
@@ -84,7 +84,7 @@ describe('a service that needs a lost quorum', () => {
     const world = worldIn(NAMED, silentOn(...ETCD));
     const state = judged(world);
     expect(states(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
-    expect(state.capabilities[0]?.causes.map(({ words }) => words)).toEqual([
+    expect(state.capabilities[0]?.causes.map(({ message }) => message)).toEqual([
       'answers without etcd',
       'needs Patroni',
     ]);
@@ -153,14 +153,14 @@ describe('the forecast of a stop', () => {
 describe('the question before an action', () => {
   const asked = (impacts: Impacts, verb: Verb, service: string, answers?: Answers) => {
     const world = worldIn(impacts, answers);
-    const { users, typed, risk } = planAction({
+    const { users, confirmationText, risk } = planAction({
       ...world,
       cluster: judged(world),
       verb,
       target: { kind: 'instance', service, node: 'node01' },
       sudo: true,
     });
-    return { users, typed, risk };
+    return { users, typed: confirmationText, risk };
   };
   const alone = silentOn('haproxy@node02', 'nginx@node02');
 

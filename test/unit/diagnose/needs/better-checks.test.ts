@@ -1,6 +1,6 @@
 /** A console that is opened during an outage knows only ports at first. Then the search brings better checks. */
 import { describe, expect, it } from 'vitest';
-import { carriedFacts } from '../../../../src/facts/fold-facts.ts';
+import { carryOverFacts } from '../../../../src/facts/fold-facts.ts';
 import { known } from '../../../helpers/known.ts';
 import { lostQuorum, lostQuorumSentence, voteCount } from '../../../helpers/screen-text.ts';
 import { topologyOf } from '../shop.ts';
@@ -39,7 +39,7 @@ const withBetterChecks = (world: World): World => {
     [port(2379), { id: 'health', kind: 'http', port: 2379, path: '/health' }],
     patroni.checks.slice(0, 2),
   );
-  const facts = carriedFacts(world.facts, targets, { before: inventory.nodes, now: inventory.nodes });
+  const facts = carryOverFacts(world.facts, targets, { before: inventory.nodes, now: inventory.nodes });
   return { ...world, topology, targets, facts, previous: judged(world) };
 };
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { expectedTargets, hardClosure } from '../../../../src/model/topology/graph.ts';
+import { allHardDependencies, expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { etcdLost, firstOf, noPrimary, noServer, shop, topologyOf } from '../shop.ts';
 import {
@@ -36,7 +36,7 @@ services:
     ${check(6819)}
   - { name: web, unit: web.service, ${check(80)} }
 `),
-  isFound: true,
+  isDiscovered: true,
 };
 
 const servicesOn = (node: string): readonly string[] =>
@@ -159,6 +159,6 @@ it.each([3, 12])(
 );
 
 it('a guess promises no loss', () => {
-  expect(hardClosure(slurm, 'slurmd')).toEqual(['slurmctld']);
-  expect(during({ 'mariadb@node01': STOPPED }).services.get('slurmdbd')?.lacks).toBeUndefined();
+  expect(allHardDependencies(slurm, 'slurmd')).toEqual(['slurmctld']);
+  expect(during({ 'mariadb@node01': STOPPED }).services.get('slurmdbd')?.missingDependency).toBeUndefined();
 });

@@ -59,14 +59,14 @@ describe('a database with one writer', () => {
   ])('still has a leader when %s', (_, said) => {
     const { verdict, services } = judgedWhen(20, { node01: said });
     expect(verdict).toBe('degraded');
-    expect(services.get('db')?.quorum).toMatchObject({ standing: 'held', leader: 'node01' });
+    expect(services.get('db')?.quorum).toMatchObject({ status: 'held', leader: 'node01' });
   });
 
   it('may have a leader that this host does not reach', () => {
     const { headline, services } = judgedWhen(20, { node01: 'dark' });
     expect(headline.sentence).toBe(`${unreachableNode('node01')}, which affects 1 instance.`);
     expect(headline.users).toBe('It is not known here whether db has a leader.');
-    expect(services.get('db')?.quorum?.standing).toBe('unknown');
+    expect(services.get('db')?.quorum?.status).toBe('unknown');
   });
 
   it('stays lost until a leader is seen, also while a member reboots', () => {

@@ -37,7 +37,7 @@ describe('a cluster whose services need each other on any node', () => {
     const standing = (more: Partial<Topology>) =>
       judged(
         rounds(worldOf(3, undefined, { ...shopWithoutCapabilities, ...more }), 12, noPrimary),
-      ).services.get('patroni')?.quorum?.standing;
+      ).services.get('patroni')?.quorum?.status;
     expect(standing({})).toBe('lost');
     expect(standing({ unreadNodes: ['node04'] })).toBe('unknown');
   });
@@ -121,10 +121,10 @@ describe('a cluster whose services need each other on any node', () => {
     const quorum = judged(
       rounds(world, 3, (target, atMs) => (target.node === 'node01' ? undefined : sick(atMs, {}))),
     ).services.get('db')?.quorum;
-    expect(quorum).toMatchObject({ votes: 1, needed: 2, standing: 'lost' });
+    expect(quorum).toMatchObject({ votes: 1, needed: 2, status: 'lost' });
     expect(judged(world).services.get('db')?.quorum).toMatchObject({
       votes: 3,
-      standing: 'held',
+      status: 'held',
       faults: [],
     });
   });

@@ -5,11 +5,11 @@ import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../../../src/model/inventory.ts';
 import type {
-  LinkState,
   NodeUnits,
   Observation,
   ProbeFailureKind,
   ProbeResult,
+  SshState,
 } from '../../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../../src/model/topology.ts';
@@ -44,7 +44,7 @@ export type Incident = {
   readonly expired: (...nodes: readonly NodeName[]) => void;
   /** The node's certificate expires in `days` days. */
   readonly expiring: (node: NodeName, days: number) => void;
-  readonly split: (service: ServiceName, apart: readonly NodeName[]) => void;
+  readonly split: (service: ServiceName, isolatedNodes: readonly NodeName[]) => void;
   /** One check of the service fails in this way on these nodes, whatever the service does. */
   readonly fails: (
     service: ServiceName,
@@ -110,7 +110,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
   const changes = new Map<NodeName, (snapshot: NodeUnits) => NodeUnits>();
   const darkNodes = new Set<NodeName>();
   const sshless = new Set<NodeName>();
-  const links = new Map<NodeName, LinkState['state']>();
+  const connections = new Map<NodeName, SshState['state']>();
 
   const probed = (target: CheckTarget, atMs: number): ProbeResult => {
     const { service, node, host, port } = target;
@@ -130,7 +130,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     return real;
   };
 
-  const linkOf = (node: NodeName): LinkState =>
+  const linkOf = (node: NodeName): SshState =>
     darkNodes.has(node) || world.node(node)?.power !== 'up' || sshless.has(node)
       ? {
           state: 'failed',
@@ -148,12 +148,12 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
       result: seen(target, atMs),
     }));
     for (const node of inventory.nodes) {
-      const link = linkOf(node.name);
-      if (links.get(node.name) !== link.state) {
-        links.set(node.name, link.state);
-        observations.push({ kind: 'link', node: node.name, link });
+      const connection = linkOf(node.name);
+      if (connections.get(node.name) !== connection.state) {
+        connections.set(node.name, connection.state);
+        observations.push({ kind: 'connection', node: node.name, connection });
       }
-      if (link.state !== 'up') continue;
+      if (connection.state !== 'up') continue;
       const change = changes.get(node.name) ?? ((all: NodeUnits): NodeUnits => all);
       observations.push({
         kind: 'units',
@@ -242,7 +242,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
           : undefined,
       );
     },
-    split: (service, apart) => world.inject({ kind: 'split', service, apart }),
+    split: (service, isolatedNodes) => world.inject({ kind: 'split', service, isolatedNodes }),
     fails: (service, check, on, kind, detail) => {
       overrides.push((target, atMs) =>
         isAmong(target, service, on) && target.spec.id === check ? failed(atMs, kind, detail) : undefined,
@@ -253,7 +253,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
         isAmong(target, service, on)
           ? {
               ...failed(atMs, 'status', '503 Service Unavailable'),
-              answer: { kind: 'http', status: 503, body: JSON.stringify(json), json },
+              response: { kind: 'http', status: 503, body: JSON.stringify(json), json },
             }
           : undefined,
       );

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { saferThan, saferThanAll } from '../../../../src/diagnose/steps/alternatives.ts';
+import { saferActionText, saferRolloutText } from '../../../../src/diagnose/steps/alternatives.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
@@ -8,7 +8,7 @@ import { splitBrain } from '../../../helpers/split-brain.ts';
 
 const safer = (situation: Situation, instance: InstanceId): string | undefined => {
   const { cluster } = sampleStore(situation).getState();
-  return saferThan(planRestart({ cluster, instance, sudo: true }), cluster);
+  return saferActionText(planRestart({ cluster, instance, sudo: true }), cluster);
 };
 
 describe('the safer alternative to a restart', () => {
@@ -38,7 +38,9 @@ describe('the safer alternative to a restart', () => {
       instance: 'iam@node02',
       sudo: true,
     });
-    expect(saferThan(plan, { ...cluster, instances })).toContain('put a new certificate on node02 first');
+    expect(saferActionText(plan, { ...cluster, instances })).toContain(
+      'put a new certificate on node02 first',
+    );
   });
 
   it('is to find the network fault for every member of a split group, and for no other service', () => {
@@ -46,11 +48,11 @@ describe('the safer alternative to a restart', () => {
     const split = splitBrain(cluster);
     const plan = (instance: InstanceId) => planRestart({ cluster, instance, sudo: true });
     for (const instance of ['chainfire@node01', 'chainfire@node02', 'chainfire@node03'] as const) {
-      expect(saferThan(plan(instance), split)).toBe(
+      expect(saferActionText(plan(instance), split)).toBe(
         'find the network fault between node01 and node03 first: changes on one side may be lost',
       );
     }
-    expect(saferThan(plan('flaredb@node01'), split)).toBeUndefined();
+    expect(saferActionText(plan('flaredb@node01'), split)).toBeUndefined();
   });
 
   it('is to restart a member that is already down before one that still votes', () => {
@@ -64,7 +66,7 @@ describe('the safer alternative to a restart', () => {
       instance: 'chainfire@node01',
       sudo: true,
     });
-    expect(saferThan(plan, { ...cluster, instances })).toBe(
+    expect(saferActionText(plan, { ...cluster, instances })).toBe(
       `${restartStep('chainfire', 'node03')} first: it is already down`,
     );
   });
@@ -74,7 +76,7 @@ describe('the safer alternative to several restarts', () => {
   const saferAll = (situation: Situation, instances: readonly InstanceId[]): string | undefined => {
     const { cluster } = sampleStore(situation).getState();
     const plans = instances.map((instance) => planRestart({ cluster, instance, sudo: true }));
-    return saferThanAll(plans, cluster);
+    return saferRolloutText(plans, cluster);
   };
 
   it('is to restart the service that all of them wait for', () => {

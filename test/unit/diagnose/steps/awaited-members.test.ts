@@ -20,7 +20,7 @@ const withUnits = (before: World, units: readonly ReturnType<typeof unit>[]): Wo
 const stepsOf = (units: readonly ReturnType<typeof unit>[], before = lost()): readonly string[] => {
   const world = withUnits(before, units);
   return nextSteps(judged(world)).map(
-    ({ words, why, lastResort }) => `${words} · ${why}${lastResort ? ' · last resort' : ''}`,
+    ({ message, why, lastResort }) => `${message} · ${why}${lastResort ? ' · last resort' : ''}`,
   );
 };
 

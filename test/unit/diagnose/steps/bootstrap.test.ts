@@ -38,14 +38,15 @@ const SEEN_BY_PORT = { ...NEVER_SEEN, ports: [{ port: 4567, name: 'peers' }] };
 const outage = (keys: object, members: readonly Member[]): World => {
   const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...keys }];
   const empty = worldOf(members.length, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
-  const links = empty.inventory.nodes.map(
-    ({ name }) => ({ kind: 'link', node: name, link: { state: 'up', sinceMs: empty.nowMs } }) as const,
+  const connections = empty.inventory.nodes.map(
+    ({ name }) =>
+      ({ kind: 'connection', node: name, connection: { state: 'up', sinceMs: empty.nowMs } }) as const,
   );
   const runs = (node: string) =>
     members.some((one, index) => one === RUNNING && nodeName(index + 1) === node);
   return members.reduce<World>(
     (world, facts, index) => (facts ? looked(world, nodeName(index + 1), [unit('mariadb', facts)]) : world),
-    rounds(seen(empty, links), 8, ({ node }, atMs) => (runs(node) ? undefined : fail(atMs, 'refused'))),
+    rounds(seen(empty, connections), 8, ({ node }, atMs) => (runs(node) ? undefined : fail(atMs, 'refused'))),
   );
 };
 
@@ -66,7 +67,8 @@ const withLog = (world: World, name: string, invocation = 'a'): World => {
   return seen(world, [{ kind: 'log', node: 'node03', lines, dropped: 0 }]);
 };
 
-const stepsOf = (world: World): readonly string[] => plannedSteps(judged(world)).map(({ words }) => words);
+const stepsOf = (world: World): readonly string[] =>
+  plannedSteps(judged(world)).map(({ message }) => message);
 const fixedNodes = (world: World): readonly string[] =>
   fixActions(judged(world)).map(({ target }) => target.node);
 const ALL_STOPPED = [STOPPED, STOPPED, STOPPED];
@@ -101,7 +103,7 @@ describe('a Galera cluster that is down on all members', () => {
     const cluster = judged(outage(SEEN_AS_GALERA, ALL_STOPPED));
     const target = { kind: 'instance', service: 'mariadb', node: 'node01' } as const;
     expect(planAction({ cluster, sudo: false, verb: 'start', target })).toMatchObject({
-      typed: 'mariadb',
+      confirmationText: 'mariadb',
       hazards: [expect.stringContaining('must be bootstrapped first')],
     });
   });

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import { observe } from '../../../../src/facts/fold-facts.ts';
+import { applyObservations } from '../../../../src/facts/fold-facts.ts';
 import { type Incident, startIncident } from '../situations/incident.ts';
 
 const reported = (happens: (incident: Incident) => void, nodes = 3): string[] => {
   const incident = startIncident(nodes);
   happens(incident);
-  return nextSteps(incident.state()).map(({ words, regains, lastResort, expectedMs }) =>
+  return nextSteps(incident.state()).map(({ message, regains, lastResort, expectedMs }) =>
     [
-      words,
+      message,
       ...(expectedMs === undefined ? [] : [`${expectedMs / 1000} s`]),
       ...(regains.length === 0 ? [] : [`regains ${regains.join(', ')}`]),
       ...(lastResort ? ['last resort'] : []),
@@ -67,10 +67,10 @@ describe('the next steps', () => {
     const incident = startIncident(3);
     skip(incident);
     const state = incident.known();
-    const facts = observe(state.facts, [
+    const facts = applyObservations(state.facts, [
       { kind: 'conditions', node: 'node02', asked: [...unmet.keys()], unmet },
     ]);
-    expect(nextSteps({ ...state.cluster, facts }).map(({ words }) => words)).toEqual([
+    expect(nextSteps({ ...state.cluster, facts }).map(({ message }) => message)).toEqual([
       'fiberlb on node02: meet ConditionPathExists=/etc/fiberlb.toml',
     ]);
   });

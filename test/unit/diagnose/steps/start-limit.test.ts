@@ -33,12 +33,12 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
   const line = { unit, atMs: NOW, priority: 6, text: 'busy', from: 'unit', invocation: 'last' } as const;
   world.observe(
     [
-      { kind: 'rights', node, answer: rights },
-      { kind: 'relations', node, answer: [{ ...NONE, unit, startLimit }] },
+      { kind: 'rights', node, response: rights },
+      { kind: 'relations', node, response: [{ ...NONE, unit, startLimit }] },
       { kind: 'log', node, lines: Array.from({ length: 100 }, () => line), dropped: 0 },
       {
         ...{ kind: 'starts', node },
-        answer: new Map(agoS === undefined ? [] : [[unit, agoS.map((ago) => NOW - ago * 1000)]]),
+        response: new Map(agoS === undefined ? [] : [[unit, agoS.map((ago) => NOW - ago * 1000)]]),
       },
     ],
     NOW,

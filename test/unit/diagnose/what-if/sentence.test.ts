@@ -1,6 +1,6 @@
 /** Checks the description of a stop in the situations that operators ask about. */
 import { describe, expect, test } from 'vitest';
-import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/model.ts';
+import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
@@ -181,7 +181,7 @@ describe('the details of a stop', () => {
   test('list the instances that keep running without a service that they need', () => {
     const world = troubled(3, refuses('chainfire@node03'));
     const found = reported(world, on('chainfire', 'node02'));
-    expect(found.losses.map(({ instance, without }) => `${instance} ${without}`)).toEqual([
+    expect(found.losses.map(({ instance, lostDependency }) => `${instance} ${lostDependency}`)).toEqual([
       'chainfire@node01 chainfire',
       'flaredb@node01 chainfire',
       'flaredb@node03 chainfire',

@@ -1,16 +1,19 @@
 /** Tests the conversion of audit entries and sudo logs into acts. */
 
 import { expect, it } from 'vitest';
-import type { AuditEntry } from '../../../../src/act/audit/model.ts';
-import { actsOf, asActs } from '../../../../src/history/incident/acts.ts';
-import type { SudoAct } from '../../../../src/logs/sudo-acts.ts';
+import type { AuditEntry } from '../../../../src/act/audit/records.ts';
+import {
+  operatorActionsOf,
+  sudoCommandsAsActions,
+} from '../../../../src/history/incident/operator-actions.ts';
+import type { LoggedSudoCommand } from '../../../../src/logs/sudo-commands.ts';
 import { topology } from '../../act/world.ts';
 
-const sudo = (verb: string, ...units: readonly string[]): SudoAct => ({
+const sudo = (verb: string, ...units: readonly string[]): LoggedSudoCommand => ({
   node: 'node02',
   atMs: 0,
   user: 'alice',
-  words: ['systemctl', verb, ...units],
+  argv: ['systemctl', verb, ...units],
   verb,
   units,
 });
@@ -21,7 +24,9 @@ it('gives one act for each unit or node that a sudo command starts or stops', ()
     sudo('reset-failed', 'iam.service'),
     sudo('kexec'),
   ];
-  expect(asActs(commands, () => topology).map(({ verb, targets }) => [verb, ...targets])).toEqual([
+  expect(
+    sudoCommandsAsActions(commands, () => topology).map(({ verb, targets }) => [verb, ...targets]),
+  ).toEqual([
     ['restart', 'iam@node02'],
     ['restart', 'other@node02'],
     ['kexec', 'node02'],
@@ -31,23 +36,23 @@ it('gives one act for each unit or node that a sudo command starts or stops', ()
 it('names the unit of a step after the step', () => {
   const steps = topology.firstBoot.steps.slice(0, 1).map((step) => ({ ...step, name: 'join' }));
   const renamed = { ...topology, firstBoot: { ...topology.firstBoot, steps } };
-  expect(asActs([sudo('restart', ...steps.map(({ unit }) => unit))], () => renamed)).toMatchObject([
-    { targets: ['join@node02'], isManual: true },
-  ]);
+  expect(
+    sudoCommandsAsActions([sudo('restart', ...steps.map(({ unit }) => unit))], () => renamed),
+  ).toMatchObject([{ targets: ['join@node02'], isManual: true }]);
 });
 
 it('keeps the operator, the reason and the error of an audited action, but not the advice', () => {
-  const words = 'exit 1 – read the log of journalctl -u iam.service; 2 units may stay stopped';
+  const message = 'exit 1 – read the log of journalctl -u iam.service; 2 units may stay stopped';
   const entry: Partial<AuditEntry> = {
     verb: 'restart',
     target: 'iam@node01',
     user: { name: 'root', sudoUser: 'mara' },
     reason: 'ticket 4711',
-    end: { atMs: 1, outcome: 'failed', words, runs: new Map(), left: false },
+    end: { atMs: 1, outcome: 'failed', message, runs: new Map(), left: false },
   };
-  expect(actsOf([entry as AuditEntry], [], [])).toMatchObject([
+  expect(operatorActionsOf([entry as AuditEntry], [], [])).toMatchObject([
     {
-      who: 'mara',
+      operator: 'mara',
       reason: 'ticket 4711',
       end: { outcome: 'failed', detail: 'exit 1; 2 units may stay stopped' },
     },

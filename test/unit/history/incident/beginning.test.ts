@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { findIncidentAt, findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
-import { lastTroubleIn, troubleAt } from '../../../../src/history/recording/troubles.ts';
 import type { Verdict } from '../../../../src/model/cluster.ts';
 import { judged, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
 
 type Changes = readonly (readonly [minute: number, to: Verdict, sentence?: string])[];
 
-const recordingOf = (changes: Changes): Parameters<typeof lastTroubleIn>[0] => ({
-  changesBack: async function* () {
+const recordingOf = (changes: Changes): Parameters<typeof findLastIncident>[0] => ({
+  changesNewestFirst: async function* () {
     for (const [minute, to, reason = ''] of changes.toReversed())
       yield { seq: 0, subject: { kind: 'cluster' }, from: undefined, to, reason, atMs: minute * 60_000 };
   },
@@ -16,7 +16,7 @@ const recordingOf = (changes: Changes): Parameters<typeof lastTroubleIn>[0] => (
 
 /** When the trouble began, in minutes, for what the cluster became at these minutes. */
 const beganAt = async (...changes: Changes): Promise<number | undefined> => {
-  const { fromMs } = await troubleAt(recordingOf(changes), Infinity);
+  const { fromMs } = await findIncidentAt(recordingOf(changes), Infinity);
   return fromMs === undefined ? undefined : fromMs / 60_000;
 };
 
@@ -53,7 +53,7 @@ describe('the beginning of the last trouble', () => {
 
 describe('the last trouble that is over', () => {
   const overAt = async (...changes: Changes) => {
-    const trouble = await lastTroubleIn(recordingOf(changes), 3_600_000);
+    const trouble = await findLastIncident(recordingOf(changes), 3_600_000);
     return trouble && [trouble.fromMs / 60_000, trouble.toMs / 60_000];
   };
 
@@ -77,7 +77,7 @@ describe('the last trouble that is over', () => {
       sampled.push(atMs);
       return recording.at(atMs);
     };
-    await lastTroubleIn({ ...recording, at }, 3_600_000);
+    await findLastIncident({ ...recording, at }, 3_600_000);
     expect(sampled).toHaveLength(12);
     expect(sampled.filter((atMs) => atMs > 40 * 60_000)).toHaveLength(1);
   });

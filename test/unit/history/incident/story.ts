@@ -2,12 +2,12 @@
 
 import { readFileSync } from 'node:fs';
 import { diffEvents } from '../../../../src/history/events.ts';
-import type { Act } from '../../../../src/history/incident/acts.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
-import type { Change } from '../../../../src/model/change.ts';
+import type { OperatorAction } from '../../../../src/history/incident/operator-actions.ts';
 import type { ClusterEvent } from '../../../../src/model/cluster.ts';
+import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { type Answers, judged, round, START, seen, silentOn, worldOf } from '../../diagnose/world.ts';
 
 export const POLL_MS = 2000;
@@ -84,11 +84,15 @@ export const play = (phases: readonly Phase[], start = worldOf()) => {
 export const incidentOf = (...phases: readonly Phase[]) => play(phases).incident;
 
 /** A successful restart by mara that takes 6 s. */
-export const restart = (target: string, seconds: number, more: Partial<Act> = {}): Act => ({
+export const restart = (
+  target: string,
+  seconds: number,
+  more: Partial<OperatorAction> = {},
+): OperatorAction => ({
   id: target,
   atMs: at(seconds),
-  who: 'mara',
-  what: `restart ${target}`,
+  operator: 'mara',
+  description: `restart ${target}`,
   verb: 'restart',
   targets: [target],
   end: { atMs: at(seconds + 6), outcome: 'done', detail: 'recovered in 6 s' },

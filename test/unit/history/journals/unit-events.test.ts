@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { unitEvents } from '../../../../src/history/journals/unit-events.ts';
 import { parseRecords } from '../../../../src/logs/journal-record.ts';
-import type { JournalEvent } from '../../../../src/logs/model.ts';
-import { parseChanges } from '../../../../src/observe/systemd/unit-changes.ts';
+import type { JournalEvent } from '../../../../src/logs/log-types.ts';
+import { parseChanges } from '../../../../src/observe/systemd/unit-history.ts';
 import { eventSubject } from '../../../../src/state/rows.ts';
 import { failedWithExit, KILLED } from '../../../helpers/screen-text.ts';
 
@@ -29,7 +29,7 @@ const told = (events: readonly JournalEvent[], name: string): readonly string[] 
   events
     .filter((event) => eventSubject(event) === name)
     .toReversed()
-    .map((event) => event.told);
+    .map((event) => event.description);
 
 describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (suite) => {
   const events = eventsOf(suite);
@@ -74,7 +74,8 @@ describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (suite) => {
     const { atUs = 0, monotonicUs = 0, boot = '' } = last ?? {};
     const aheadMs = 3_600_000;
     const clock = { atMs: atUs / 1000 - aheadMs, monotonicMs: monotonicUs / 1000, bootId: boot };
-    const [right, wrong] = [eventsOf(suite, clock), events];
+    const right = eventsOf(suite, clock);
+    const wrong = events;
     expect((wrong[0]?.atMs ?? 0) - (right[0]?.atMs ?? 0)).toBeCloseTo(aheadMs, -1);
     expect(right.map(({ seq }) => seq)).toEqual(wrong.map(({ seq }) => seq));
   });

@@ -19,9 +19,9 @@ export const recordingConsole = (
   const news: string[] = [];
   const recorder = createRecorder({
     ...{ pid: 1, limits: () => ({ hours: 24, megabytes: 200 }) },
-    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
     onStopped: (reason) => stopped.push(reason),
-    onNews: (text) => news.push(text),
+    onNotice: (text) => news.push(text),
     ...options,
   });
   let state: AppState = stateOf({ ...world, nowMs });

@@ -1,7 +1,7 @@
 /** Records histories of the core's tests, and compares what was judged live with what is judged from the recording. */
 
 import { beginFile } from '../../../../src/history/recording/encode.ts';
-import type { Recorded } from '../../../../src/history/recording/moment.ts';
+import type { RecordedConsoleState } from '../../../../src/history/recording/moment.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
@@ -23,8 +23,8 @@ export const recorded = (
   world: World,
   batches: readonly Batch[],
   filesFrom: readonly number[] = [0],
-): { readonly live: readonly Recorded[]; readonly files: readonly string[] } => {
-  const live: Recorded[] = [];
+): { readonly live: readonly RecordedConsoleState[]; readonly files: readonly string[] } => {
+  const live: RecordedConsoleState[] = [];
   const files: string[] = [];
   let state = stateOf(world);
   let { encoder, lines } = beginFile(state);
@@ -58,8 +58,8 @@ export const judgementOf = ({
   atMs,
   services: [...services.values()],
   nodes: [...nodes.values()],
-  instances: [...instances.values()].map(({ latencyMs: _, word, ...instance }) => ({
+  instances: [...instances.values()].map(({ latencyMs: _, label, ...instance }) => ({
     ...instance,
-    word: word.replace(/^\d+ ms$/u, 'fast'),
+    label: label.replace(/^\d+ ms$/u, 'fast'),
   })),
 });

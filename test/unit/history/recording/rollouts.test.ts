@@ -48,7 +48,7 @@ test('a single action is recorded as a rollout of one, and a running step keeps 
   const events: readonly AppEvent[] = [
     { kind: 'rollout', rollout: begun },
     { kind: 'action', action: { ...action, phase: 'watching', outcome: undefined } },
-    { kind: 'rollout', rollout: { ...begun, asked: 'pause' } },
+    { kind: 'rollout', rollout: { ...begun, pendingRequest: 'pause' } },
     { kind: 'action', action: { ...action, id: 'single', part: undefined } },
   ];
   let state = stateOf(worldOf());

@@ -1,6 +1,6 @@
 /** The schemas of a recording have every field of those types that are not derived from them. The compiler checks it. */
 import { expect, test } from 'vitest';
-import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
+import type { StoredFacts } from '../../../../src/history/recording/schema/facts.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
 
 /** The type with every optional field required and nothing read-only. */
@@ -15,6 +15,6 @@ type Shape<T> = T extends string | number | boolean | null
 type IsSame<One, Type> = [Shape<One>, Shape<Type>] extends [Shape<Type>, Shape<One>] ? true : false;
 
 test('no field is lost', () => {
-  const isWhole: IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>> = true;
+  const isWhole: IsSame<Omit<StoredFacts, 'checks'>, Omit<ClusterFacts, 'checks'>> = true;
   expect(isWhole).toBe(true);
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import { momentsOf } from '../../../../src/history/recording/play.ts';
-import { zoneIn } from '../../../../src/history/recording/zone.ts';
+import { decodeTimeZone } from '../../../../src/history/recording/zone.ts';
 import { lastTimeOfDay } from '../../../../src/model/text/clock-time.ts';
 import { formatClock } from '../../../../src/model/text/durations.ts';
 import { initialState } from '../../../../src/state/store.ts';
@@ -28,7 +28,7 @@ it('shows each time with the offset that it had', () => {
 });
 
 it('takes the recorded offset for a zone that this host does not know', () => {
-  expect(zoneIn(JSON.parse('{"utcOffsetMinutes":120,"timeZone":"Mars/Olympus"}'))).toBe(120);
+  expect(decodeTimeZone(JSON.parse('{"utcOffsetMinutes":120,"timeZone":"Mars/Olympus"}'))).toBe(120);
 });
 
 it('finds a time of day before the change, and the later of two', () => {

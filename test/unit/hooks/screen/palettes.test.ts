@@ -86,12 +86,12 @@ describe('a banner', () => {
   it.each(['red', 'orange', 'yellow'] as const)(
     'in %s is readable in true colour and in 256 colours',
     (name) => {
-      const { ground, text } = BANNERS[name];
-      expect(contrast(text[0], ground[0])).toBeGreaterThanOrEqual(4.5);
-      expect(contrast(xtermColor(text[1]), xtermColor(ground[1]))).toBeGreaterThanOrEqual(4.5);
+      const { background, text } = BANNERS[name];
+      expect(contrast(text[0], background[0])).toBeGreaterThanOrEqual(4.5);
+      expect(contrast(xtermColor(text[1]), xtermColor(background[1]))).toBeGreaterThanOrEqual(4.5);
       const paint = (color: ColorMode): string =>
         painted(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
-      expect(paint('256')).toContain(`48;5;${ground[1]}m`);
+      expect(paint('256')).toContain(`48;5;${background[1]}m`);
       expect(paint('16')).toContain('\u001b[7m');
       expect(paint('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);
       expect(paint('none')).toBe('X');

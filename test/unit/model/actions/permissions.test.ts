@@ -2,16 +2,16 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   ANY_UNIT,
-  ASKED_VERBS,
-  clearable,
-  isPowerless,
-  namedUnits,
+  hasNoRights,
+  PRECHECKED_VERBS,
+  polkitWarning,
+  resettableUnitGroups,
   rightsCommand,
-  rightsDoubt,
   rightsKey,
   rightsRefusals,
   rightsText,
-  verbBarred,
+  sudoPermittedUnits,
+  verbDenialReason,
 } from '../../../../src/model/actions/permissions.ts';
 import { VERBS, type Verb } from '../../../../src/model/actions/verbs.ts';
 import type { NodeRights, Privilege } from '../../../../src/model/observation.ts';
@@ -24,7 +24,7 @@ const rightsThat = (allows: (verb: Verb, unit: string) => boolean): NodeRights =
   atMs: 0,
   may: new Map(
     [ANY_UNIT, ...UNITS].flatMap((unit) =>
-      ASKED_VERBS.map((verb) => [rightsKey(rightsCommand(verb, unit)), allows(verb, unit)] as const),
+      PRECHECKED_VERBS.map((verb) => [rightsKey(rightsCommand(verb, unit)), allows(verb, unit)] as const),
     ),
   ),
 });
@@ -57,7 +57,7 @@ describe('sudo rights', () => {
     const rights = { ...rightsThat(() => false), systemctl: '/run/current-system/sw/bin/systemctl' };
     const [refusal] = rightsRefusals('node02', rights, [sudo('restart', '--', 'iam.service')]);
     expect(refusal).toContain(
-      'allow it in security.sudo.extraRules of node02, or set ssh.sudoAsks: true if sudo asks for your password',
+      'allow it in security.sudo.extraRules of node02, or set ssh.sudoNeedsPassword: true if sudo asks for your password',
     );
   });
 
@@ -103,30 +103,32 @@ describe('sudo rights', () => {
   });
 
   it('decide which start limits are cleared before a start, and do not forbid the start', () => {
-    expect(clearable(undefined, UNITS)).toEqual([UNITS]);
+    expect(resettableUnitGroups(undefined, UNITS)).toEqual([UNITS]);
     expect(
-      clearable(
+      resettableUnitGroups(
         rightsThat(() => true),
         UNITS,
       ),
     ).toEqual([UNITS]);
     // sudo compares whole command lines, so a rule for one unit needs a command of its own.
     const each = rightsThat((_, unit) => unit !== ANY_UNIT);
-    expect(clearable(each, UNITS)).toEqual(UNITS.map((unit) => [unit]));
+    expect(resettableUnitGroups(each, UNITS)).toEqual(UNITS.map((unit) => [unit]));
     const onlyRestart = rightsThat((verb) => verb === 'restart');
-    expect(clearable(onlyRestart, UNITS)).toEqual([]);
+    expect(resettableUnitGroups(onlyRestart, UNITS)).toEqual([]);
     expect(rightsRefusals('n', onlyRestart, [sudo('restart', '--', 'iam.service')])).toEqual([]);
   });
 
   it('bar a verb on a unit, and on a whole node only when no unit allows it', () => {
     const rights = rightsThat((verb, unit) => verb === 'restart' && unit === 'iam.service');
-    expect(verbBarred('n', rights, 'restart', 'iam.service')).toBeUndefined();
-    expect(verbBarred('n', rights, 'restart', 'chainfire.service')).toMatch(/sudo systemctl restart on n/);
-    expect(verbBarred('n', rights, 'restart')).toBeUndefined();
-    expect(verbBarred('n', rights, 'stop')).toMatch(/sudo systemctl stop on n/);
-    expect(verbBarred('n', undefined, 'stop')).toBeUndefined();
+    expect(verbDenialReason('n', rights, 'restart', 'iam.service')).toBeUndefined();
+    expect(verbDenialReason('n', rights, 'restart', 'chainfire.service')).toMatch(
+      /sudo systemctl restart on n/,
+    );
+    expect(verbDenialReason('n', rights, 'restart')).toBeUndefined();
+    expect(verbDenialReason('n', rights, 'stop')).toMatch(/sudo systemctl stop on n/);
+    expect(verbDenialReason('n', undefined, 'stop')).toBeUndefined();
     expect(
-      verbBarred(
+      verbDenialReason(
         'n',
         rightsThat(() => false),
         'stop',
@@ -146,9 +148,11 @@ describe('sudo rights', () => {
   });
 
   it('names the units only of rules that allow the usual verbs on some units', () => {
-    expect(namedUnits(rightsThat((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
-    expect(namedUnits(rightsThat((verb, unit) => verb !== 'stop' && unit === 'iam.service'))).toEqual([]);
-    expect(namedUnits(rightsThat(() => true))).toEqual([]);
+    expect(sudoPermittedUnits(rightsThat((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
+    expect(sudoPermittedUnits(rightsThat((verb, unit) => verb !== 'stop' && unit === 'iam.service'))).toEqual(
+      [],
+    );
+    expect(sudoPermittedUnits(rightsThat(() => true))).toEqual([]);
   });
 });
 
@@ -160,13 +164,13 @@ describe('an account without sudo', () => {
     expect(rightsRefusals('node02', privilege('none'), [restart])).toEqual([
       'no permission for `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
     ]);
-    expect(verbBarred('node02', privilege('none'), 'restart', 'iam.service')).toBe(
+    expect(verbDenialReason('node02', privilege('none'), 'restart', 'iam.service')).toBe(
       'only root may run systemctl restart on node02, there is no polkit: see docs/rights.md',
     );
     for (const of of ['root', 'polkit', 'untold'] as const) {
       expect(rightsRefusals('node02', privilege(of), [restart])).toEqual([]);
-      expect(verbBarred('node02', privilege(of), 'restart', 'iam.service')).toBeUndefined();
-      expect(isPowerless(privilege(of))).toBe(false);
+      expect(verbDenialReason('node02', privilege(of), 'restart', 'iam.service')).toBeUndefined();
+      expect(hasNoRights(privilege(of))).toBe(false);
     }
     // Polkit does not decide about commands that run with sudo.
     expect(rightsRefusals('node02', privilege('none'), [['sudo', '-n', ...restart]])).toEqual([]);
@@ -177,16 +181,16 @@ describe('an account without sudo', () => {
     expect(rightsText(privilege('polkit'))).toBe('');
     expect(rightsText(privilege('untold'))).toMatch(/it may allow some$/);
     expect(rightsText(privilege('none'))).toMatch(/^no polkit:/);
-    expect(rightsDoubt('node02', privilege('untold'))).toMatch(/^polkit on node02 may refuse it/);
-    expect(rightsDoubt('node02', privilege('polkit'))).toBeUndefined();
-    expect(rightsDoubt('node02', undefined)).toBeUndefined();
+    expect(polkitWarning('node02', privilege('untold'))).toMatch(/^polkit on node02 may refuse it/);
+    expect(polkitWarning('node02', privilege('polkit'))).toBeUndefined();
+    expect(polkitWarning('node02', undefined)).toBeUndefined();
   });
 
   it('is neither barred nor refused when its rights are unknown', () => {
     const unknown: NodeRights = { by: 'unknown', atMs: 0 };
     expect(rightsRefusals('node02', unknown, [restart, ['sudo', '-n', ...restart]])).toEqual([]);
-    expect(verbBarred('node02', unknown, 'stop')).toBeUndefined();
+    expect(verbDenialReason('node02', unknown, 'stop')).toBeUndefined();
     expect(rightsText(unknown)).toBe('');
-    expect(isPowerless(unknown)).toBe(false);
+    expect(hasNoRights(unknown)).toBe(false);
   });
 });

@@ -8,9 +8,8 @@ import {
   formatElapsed,
   formatLatency,
   formatProgress,
-  plural,
-  sentenceList,
 } from '../../../../src/model/text/durations.ts';
+import { plural, sentenceList } from '../../../../src/model/text/phrases.ts';
 
 describe('formatting', () => {
   it.each([

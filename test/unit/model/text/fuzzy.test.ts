@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { search } from '../../../../src/model/text/fuzzy.ts';
+import { fuzzySearch } from '../../../../src/model/text/fuzzy.ts';
 
 const NAMES = [
   'restart chainfire on node01',
@@ -9,7 +9,7 @@ const NAMES = [
   'chainfire',
 ];
 const found = (query: string, weight: (name: string) => number = () => 1): readonly string[] =>
-  search(query, NAMES, (name) => name, weight).map(({ item }) => item);
+  fuzzySearch(query, NAMES, (name) => name, weight).map(({ item }) => item);
 
 describe('search', () => {
   it('finds by a few letters of each word, in any order', () => {
@@ -32,13 +32,13 @@ describe('search', () => {
   });
 
   it('returns the positions of the matched letters', () => {
-    const [hit] = search(
+    const [hit] = fuzzySearch(
       'rest chain n2',
       NAMES,
       (name) => name,
       () => 1,
     );
-    const letters = hit?.at.map((index) => hit.item[index]).join('');
+    const letters = hit?.positions.map((index) => hit.item[index]).join('');
     expect(letters).toBe('restchainn2');
   });
 
@@ -47,7 +47,7 @@ describe('search', () => {
     expect(found('rest zebra')).toEqual([]);
     const text = 'a'.repeat(60);
     expect(
-      search(
+      fuzzySearch(
         `${'a'.repeat(79)}b`,
         [text, `${text}b`],
         (name) => name,
@@ -55,7 +55,7 @@ describe('search', () => {
       ),
     ).toEqual([]);
     expect(
-      search(
+      fuzzySearch(
         '(a+)+$ .*[[',
         NAMES,
         (name) => name,
@@ -67,7 +67,7 @@ describe('search', () => {
 
 describe('a typed word', () => {
   const among = (query: string, names: readonly string[]): readonly string[] =>
-    search(
+    fuzzySearch(
       query,
       names,
       (name) => name,

@@ -5,15 +5,15 @@ import { describe, expect, test } from 'vitest';
 import { isFirstPollComplete } from '../../../../src/commands/live.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { forecastStop } from '../../../../src/diagnose/what-if/what-if.ts';
-import { carriedFacts } from '../../../../src/facts/fold-facts.ts';
+import { carryOverFacts } from '../../../../src/facts/fold-facts.ts';
 import {
-  anySignalEveryMs,
+  fastestCheckIntervalMs,
+  fastestPollIntervalMs,
   scheduleOf,
-  signalsEveryMs,
-  stableMs,
+  stabilityPeriodMs,
 } from '../../../../src/model/topology/check-schedule.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
-import type { OwnSchedule, Topology } from '../../../../src/model/topology.ts';
+import type { ScheduleOverrides, Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { named } from '../../../helpers/subjects.ts';
 import {
@@ -33,7 +33,7 @@ import {
 } from '../../diagnose/world.ts';
 
 /** The built-in topology with these check schedules, by `service` or `service#check`. */
-const paced = (own: Readonly<Record<string, OwnSchedule>>): Topology => ({
+const paced = (own: Readonly<Record<string, ScheduleOverrides>>): Topology => ({
   ...builtinTopology(),
   services: builtinTopology().services.map((service) => ({
     ...service,
@@ -120,9 +120,9 @@ describe('a check with a longer interval', () => {
   const world = rounds(worldOf(3, undefined, paced({ plasmavmc: { intervalMs: 60_000 } })), 3);
 
   test('is stale after three of its own intervals', () => {
-    expect(instanceIn(later(world, 6001), IAM)).toMatchObject({ verdict: 'unknown', word: 'stale' });
+    expect(instanceIn(later(world, 6001), IAM)).toMatchObject({ verdict: 'unknown', label: 'stale' });
     expect(instanceIn(later(world, 180_000), VMC).verdict).toBe('ok');
-    expect(instanceIn(later(world, 180_001), VMC)).toMatchObject({ verdict: 'unknown', word: 'stale' });
+    expect(instanceIn(later(world, 180_001), VMC)).toMatchObject({ verdict: 'unknown', label: 'stale' });
   });
 
   test('shows its age in whole intervals of its own', () => {
@@ -135,14 +135,17 @@ describe('a check with a longer interval', () => {
 test('cached verdicts equal newly computed ones, whatever the check schedules', () => {
   fc.assert(
     fc.property(
-      fc.array(fc.record({ own: fc.constantFrom(200, 2000, 9000), fall: fc.integer({ min: 1, max: 4 }) }), {
-        minLength: 3,
-        maxLength: 3,
-      }),
+      fc.array(
+        fc.record({ customCommand: fc.constantFrom(200, 2000, 9000), fall: fc.integer({ min: 1, max: 4 }) }),
+        {
+          minLength: 3,
+          maxLength: 3,
+        },
+      ),
       fc.array(fc.integer({ min: 0, max: 40_000 }), { minLength: 1, maxLength: 6 }),
       ([dns, https, iam], waits) => {
-        const pace = (of: typeof dns): OwnSchedule =>
-          of === undefined ? {} : { intervalMs: of.own, fall: of.fall };
+        const pace = (of: typeof dns): ScheduleOverrides =>
+          of === undefined ? {} : { intervalMs: of.customCommand, fall: of.fall };
         let world = rounds(
           worldOf(
             2,
@@ -168,7 +171,7 @@ test('a new schedule keeps the results of a check, but a new port discards them'
   const world = rounds(worldOf(1), 3);
   const nodes = { before: world.inventory.nodes, now: world.inventory.nodes };
   const carried = (topology: Topology) =>
-    carriedFacts(world.facts, expectedTargets(topology, world.inventory), nodes).checks.get(
+    carryOverFacts(world.facts, expectedTargets(topology, world.inventory), nodes).checks.get(
       'iam@node01#health',
     );
   const own = carried(paced({ iam: { fall: 5 } }));
@@ -201,15 +204,15 @@ test('time spans follow the schedules of the checks', () => {
   };
   const [plain] = service('plasmavmc').checks;
   expect(plain && scheduleOf(plain, OPTIONS)).toEqual({ fall: 2, intervalMs: 2000, timeoutMs: 1500 });
-  expect(signalsEveryMs(service('flashdns'), OPTIONS)).toBe(500);
-  expect(signalsEveryMs(service('iam'), OPTIONS)).toBe(30_000);
+  expect(fastestCheckIntervalMs(service('flashdns'), OPTIONS)).toBe(500);
+  expect(fastestCheckIntervalMs(service('iam'), OPTIONS)).toBe(30_000);
   const only = { ...topology, services: [service('iam')] };
-  expect(anySignalEveryMs(only, OPTIONS, false)).toBe(30_000);
-  expect(anySignalEveryMs(only, OPTIONS, true)).toBe(2000);
-  expect(stableMs(topology, OPTIONS, ['plasmavmc'])).toBe(4000);
+  expect(fastestPollIntervalMs(only, OPTIONS, false)).toBe(30_000);
+  expect(fastestPollIntervalMs(only, OPTIONS, true)).toBe(2000);
+  expect(stabilityPeriodMs(topology, OPTIONS, ['plasmavmc'])).toBe(4000);
   // The 30 s interval does not count, because a caller that waits for a service requests extra polls.
-  expect(stableMs(topology, OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
-  expect(stableMs(paced({ iam: { intervalMs: 30_000, fall: 5 } }), OPTIONS, ['iam'])).toBe(10_000);
-  expect(stableMs(topology, OPTIONS, ['flashdns'])).toBe(4000);
-  expect(stableMs(paced({ flashdns: { intervalMs: 500 } }), OPTIONS, ['flashdns'])).toBe(1000);
+  expect(stabilityPeriodMs(topology, OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
+  expect(stabilityPeriodMs(paced({ iam: { intervalMs: 30_000, fall: 5 } }), OPTIONS, ['iam'])).toBe(10_000);
+  expect(stabilityPeriodMs(topology, OPTIONS, ['flashdns'])).toBe(4000);
+  expect(stabilityPeriodMs(paced({ flashdns: { intervalMs: 500 } }), OPTIONS, ['flashdns'])).toBe(1000);
 });

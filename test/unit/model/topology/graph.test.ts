@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import type { ClusterNode, Inventory } from '../../../../src/model/inventory.ts';
 import {
+  allHardDependencies,
   type DependencyNode,
   dependenciesOf,
   dependencyForest,
   dependentsOf,
   expectedTargets,
-  hardClosure,
-  isHard,
+  isHardDependency,
   requiredBy,
   serviceByName,
   serviceByUnit,
@@ -107,14 +107,14 @@ describe('the PlasmaCloud topology', () => {
     ]);
     expect(dependenciesOf(plasmacloud, 'nope')).toEqual([]);
     expect(dependentsOf(plasmacloud, 'novanet')).toEqual([{ service: 'k8shost', by: 'wants' }]);
-    expect(hardClosure(plasmacloud, 'iam')).toEqual(['flaredb', 'chainfire']);
-    expect(hardClosure(plasmacloud, 'k8shost')).toEqual([]);
+    expect(allHardDependencies(plasmacloud, 'iam')).toEqual(['flaredb', 'chainfire']);
+    expect(allHardDependencies(plasmacloud, 'k8shost')).toEqual([]);
   });
 
   it('is drawn as one tree', () => {
     const draw = (nodes: readonly DependencyNode[], indent = ''): string[] =>
       nodes.flatMap((node) => [
-        `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}${node.also.map((other) => ` +${other.service}`).join('')}`,
+        `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}${node.otherDependencies.map((other) => ` +${other.service}`).join('')}`,
         ...draw(node.children, `${indent}  `),
       ]);
     expect(draw(dependencyForest(plasmacloud))).toEqual([
@@ -137,7 +137,9 @@ describe('any topology', () => {
       fc.property(topologies(false), (topology) => {
         for (const { name, unit } of topology.services) {
           const along = topology.services
-            .filter((other) => other.name !== name && hardClosure(topology, other.name).includes(name))
+            .filter(
+              (other) => other.name !== name && allHardDependencies(topology, other.name).includes(name),
+            )
             .map((other) => other.unit);
           const taken = requiredBy(topology, unit).filter(
             (other) => serviceByUnit(topology, other) !== undefined,
@@ -193,7 +195,7 @@ describe('any topology', () => {
           const above = parent === undefined ? [] : [{ service: parent, by: node.edge }];
           const byName = (a: { service: string }, b: { service: string }) =>
             a.service.localeCompare(b.service);
-          expect([...above, ...node.also].toSorted(byName)).toEqual(
+          expect([...above, ...node.otherDependencies].toSorted(byName)).toEqual(
             dependenciesOf(topology, node.service).toSorted(byName),
           );
         }
@@ -209,9 +211,9 @@ describe('any topology', () => {
           drawn.find(({ node }) => node.service === name)?.depth ?? -1;
         for (const { node, parent, depth } of drawn) {
           if (parent === undefined) expect(dependenciesOf(topology, node.service)).toEqual([]);
-          const rivals = node.also.filter((other) => other.by === node.edge);
+          const rivals = node.otherDependencies.filter((other) => other.by === node.edge);
           for (const concurrent of rivals) expect(depthOf(concurrent.service)).toBeLessThanOrEqual(depth - 1);
-          if (node.edge === 'wants') expect(node.also.some(isHard)).toBe(false);
+          if (node.edge === 'wants') expect(node.otherDependencies.some(isHardDependency)).toBe(false);
         }
       }),
     );

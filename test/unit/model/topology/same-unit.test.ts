@@ -4,11 +4,11 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
-import { asActs } from '../../../../src/history/incident/acts.ts';
+import { sudoCommandsAsActions } from '../../../../src/history/incident/operator-actions.ts';
 import type { Action, Plan } from '../../../../src/model/action.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
-import { topologyAt } from '../../../../src/model/topology/same-unit.ts';
+import { topologyAt } from '../../../../src/model/topology/shared-unit-names.ts';
 import { unitSubject } from '../../../../src/state/subjects.ts';
 import {
   type Answers,
@@ -67,7 +67,9 @@ const healthy = (answers: Answers = roles): World => {
   };
   const targets = expectedTargets(topology, inventory);
   const facts = emptyFacts(targets, inventory.nodes, world.nowMs);
-  const links = new Map(inventory.nodes.map(({ name }) => [name, { state: 'up' as const, sinceMs: 0 }]));
+  const connections = new Map(
+    inventory.nodes.map(({ name }) => [name, { state: 'up' as const, sinceMs: 0 }]),
+  );
   const asked = inventory.nodes.reduce<World>(
     (all, node) =>
       looked(
@@ -75,7 +77,7 @@ const healthy = (answers: Answers = roles): World => {
         node.name,
         watchedUnits(topology, node).map((name) => unit(name)),
       ),
-    { ...world, inventory, targets, facts: { ...facts, links } },
+    { ...world, inventory, targets, facts: { ...facts, connections } },
   );
   return rounds(asked, 3, answers);
 };
@@ -110,15 +112,15 @@ describe('two clusters whose members run as the same unit', () => {
       verb: 'restart',
       units: ['patroni.service'],
       node: 'node04',
-      words: [],
+      argv: [],
     };
-    const [restart] = asActs([act], (node) => topologyAt(world, node));
-    expect(restart?.what).toBe('restart users@node04');
+    const [restart] = sudoCommandsAsActions([act], (node) => topologyAt(world, node));
+    expect(restart?.description).toBe('restart users@node04');
   });
 
   it('lose votes and users only where a unit is restarted', () => {
     const plan = planOn('node03', 'users');
-    expect(plan).toMatchObject({ units: ['patroni.service'], takesAlong: ['pool.service'], refusals: [] });
+    expect(plan).toMatchObject({ units: ['patroni.service'], propagatesTo: ['pool.service'], refusals: [] });
     expect(plan.quorum.map(({ service }) => service)).toEqual(['users']);
     expect(plan.expectedMs).toBeGreaterThanOrEqual(300_000);
     expect(planOn('node01', 'orders').expectedMs).toBeLessThan(300_000);
@@ -128,21 +130,24 @@ describe('two clusters whose members run as the same unit', () => {
     const job = (node: string, service: string): Action => ({
       ...{
         id: '1',
-        plan: { ...planOn(node, service), takesAlong: [] },
+        plan: { ...planOn(node, service), propagatesTo: [] },
         phase: 'watching',
         startedAtMs: 0,
-        words: '',
+        message: '',
       },
       from: 'ada',
     });
-    expect(planOn('node03', 'users', [job('node04', 'users')]).beside).toHaveLength(1);
-    expect(planOn('node03', 'users', [job('node02', 'orders')])).not.toHaveProperty('beside');
+    expect(planOn('node03', 'users', [job('node04', 'users')]).concurrentActions).toHaveLength(1);
+    expect(planOn('node03', 'users', [job('node02', 'orders')])).not.toHaveProperty('concurrentActions');
   });
 
   it('stop only what requires them on their own nodes', () => {
-    const { gone, losses, cascades } = whatIf(judged(healthy()), { kind: 'service', service: 'users' });
+    const { lostServiceNames, losses, cascades } = whatIf(judged(healthy()), {
+      kind: 'service',
+      service: 'users',
+    });
     expect(cascades.map(({ node }) => node)).toEqual(['node03', 'node04']);
-    expect(gone).toEqual(['users']);
+    expect(lostServiceNames).toEqual(['users']);
     expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
   });
 

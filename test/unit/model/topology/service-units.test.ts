@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { fits, unitsThere } from '../../../../src/model/topology/service-units.ts';
+import { expandUnitPatterns, matchesUnitPattern } from '../../../../src/model/topology/service-units.ts';
 import { unit } from '../../diagnose/world.ts';
 
 describe('a pattern for the instances of a template', () => {
   it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])('fits %s', (name) => {
-    expect(fits('worker@*.service', name)).toBe(true);
+    expect(matchesUnitPattern('worker@*.service', name)).toBe(true);
   });
 
   it.each([
@@ -12,17 +12,17 @@ describe('a pattern for the instances of a template', () => {
     ...['worker@$(id).service', 'worker@1 2.service', 'worker@*.service.service', 'worker@1\n.service'],
     `worker@${'1'.repeat(250)}.service`,
   ])('does not fit %j', (name) => {
-    expect(fits('worker@*.service', name)).toBe(false);
+    expect(matchesUnitPattern('worker@*.service', name)).toBe(false);
   });
 
   it('stands for the units of a node in the order of their numbers', () => {
     const units = ['worker@10', 'db', 'worker@9'].map((name) => unit(`${name}.service`));
-    expect(unitsThere(['worker@*.service', 'a.service'], { units })).toEqual([
+    expect(expandUnitPatterns(['worker@*.service', 'a.service'], { units })).toEqual([
       ...['worker@9.service', 'worker@10.service', 'a.service'],
     ]);
   });
 
   it('stays where it fits no unit', () => {
-    expect(unitsThere(['worker@*.service'], { units: [] })).toEqual(['worker@*.service']);
+    expect(expandUnitPatterns(['worker@*.service'], { units: [] })).toEqual(['worker@*.service']);
   });
 });

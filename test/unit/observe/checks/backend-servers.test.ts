@@ -3,15 +3,15 @@
 import { expect, it } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { bodySummary, isHttp, serversOf } from '../../../../src/model/checks/kinds.ts';
-import { readReply } from '../../../../src/observe/checks/http-answer.ts';
+import { readReply } from '../../../../src/observe/checks/http-response.ts';
 import { known, recordedAs } from '../../../helpers/known.ts';
 
 it("lists the servers of HAProxy's table, those that are not up first", () => {
   const recorded = recordedAs('haproxy-stats');
   const check = checkSchema.parse(known('haproxy').checks.at(-1));
   if (!isHttp(check) || !('status' in recorded)) throw new Error('the last check does not read the table');
-  const { answer } = readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
-  expect(serversOf(answer).map(({ backend, state }) => `${backend} ${state}`)).toEqual([
+  const { response } = readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
+  expect(serversOf(response).map(({ backend, state }) => `${backend} ${state}`)).toEqual([
     'pages DOWN',
     'db no check',
     'pages UP',

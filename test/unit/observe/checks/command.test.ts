@@ -1,9 +1,9 @@
 /** The shipped commands, with output in the form of Slurm 22.05 and its neighbours, and what their results mean. */
 import { describe, expect, it } from 'vitest';
-import { knownSoftware } from '../../../../src/config/topology/known.ts';
+import { knownSoftware } from '../../../../src/config/topology/known-software.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
-import { judgeCheck } from '../../../../src/diagnose/health/check-verdict.ts';
+import { evaluateCheck } from '../../../../src/diagnose/health/check-verdict.ts';
 import { withCheckResult } from '../../../../src/facts/fold-facts.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
 import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
@@ -53,7 +53,7 @@ describe('a command', () => {
       ok: true,
       atMs: 0,
       phases: { totalMs: 2000 },
-      answer: { kind: 'text', body: '' },
+      response: { kind: 'text', body: '' },
     };
     const empty: CheckFacts = {
       target: target(0, specOf('munge', 'sign')),
@@ -66,10 +66,10 @@ describe('a command', () => {
       empty,
     );
     const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
-    expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
+    expect(evaluateCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
     // The longest pause after a hang does not make it stale.
     if (kinds[0] === 'hung')
-      expect(judgeCheck(empty.target.id, 'sign', facts, common, 80_000).state.verdict).toBe(verdict);
+      expect(evaluateCheck(empty.target.id, 'sign', facts, common, 80_000).state.verdict).toBe(verdict);
   });
 });
 

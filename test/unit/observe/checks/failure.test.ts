@@ -75,7 +75,7 @@ describe('failureOf', () => {
 
 describe('overdueFailure', () => {
   it('names the step that took too long', () => {
-    const said = (['name', 'connect', 'tls', 'answer', 'body'] as const).map(
+    const said = (['name', 'connect', 'tls', 'response', 'body'] as const).map(
       (stage) => overdueFailure('timeout', stage, 2000).detail,
     );
     expect(new Set(said).size).toBe(5);

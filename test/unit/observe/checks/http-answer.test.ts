@@ -2,11 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   BODY_KEPT_CHARS,
-  narrowed,
+  filterMetricLines,
   readReply,
   scalarFields,
-} from '../../../../src/observe/checks/http-answer.ts';
-import { sampleOf } from '../../../../src/observe/checks/metrics-text.ts';
+} from '../../../../src/observe/checks/http-response.ts';
+import { firstSampleValue } from '../../../../src/observe/checks/metrics-text.ts';
 import { jsonSpec, textSpec } from './target.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -17,13 +17,14 @@ it.each([
   ['metrics', (word: string) => `up{job="${word}"} 0\nup 1\n`],
   ['a table', (word: string) => `# name,up,\n"${word}",0,\nb,1,\n`],
 ])('passes over a line of %s that no program writes so long', (_, body) => {
-  expect(sampleOf(body('a'.repeat(1000)), 'up')).toBe('0');
-  expect(sampleOf(body('a'.repeat(20_000)), 'up')).toBe('1');
+  expect(firstSampleValue(body('a'.repeat(1000)), 'up')).toBe('0');
+  expect(firstSampleValue(body('a'.repeat(20_000)), 'up')).toBe('1');
 });
 
 describe('narrowed', () => {
   const spec = jsonSpec({ json: false, fields: [{ name: 'up{job="b"}', role: 'info' }] });
-  const narrow = (body: string, rules = spec): string => narrowed(rules, Buffer.from(body)).toString();
+  const narrow = (body: string, rules = spec): string =>
+    filterMetricLines(rules, Buffer.from(body)).toString();
   const METRICS = '# HELP up Whether it is up\nup{job="a"} 0\nother{of="up"} 3\nup{job="b"} 1\nuptime 9';
 
   it('keeps the lines that a check may read, and so its answer', () => {
@@ -103,7 +104,7 @@ describe('readReply', () => {
         .join('\n');
     const failureOf = (body: string) => readReply(spec, reply(body)).failure?.detail;
     expect(readReply(spec, reply(metrics({ a: 1 })))).toMatchObject({
-      answer: { body: 'up{job="db",host="a"} 1' },
+      response: { body: 'up{job="db",host="a"} 1' },
     });
     expect(failureOf(metrics({ a: 1, b: 1 }))).toBeUndefined();
     expect(failureOf(metrics({ a: 0, b: 1, c: 0 }))).toBe('no a and c');
@@ -118,12 +119,12 @@ describe('readReply', () => {
       ...['# pxname,svname,last_chk,status,type,', 'web,w1,"""a"", or b",UP 1/3,2,', 'web,BACKEND,,UP,1,'],
       ...['db,d1,"refused, twice",DOWN,2,', 'db,BACKEND,,DOWN,1,', ''],
     ];
-    const { answer, failure } = readReply(
+    const { response, failure } = readReply(
       jsonSpec({ json: false, samples, fields: [] }),
       reply(rows.join('\n')),
     );
     expect(failure?.detail).toBe('no db');
-    expect(answer.body).toBe('db/d1 DOWN\ndb/BACKEND DOWN\nweb/w1 UP 1/3\nweb/BACKEND UP');
+    expect(response.body).toBe('db/d1 DOWN\ndb/BACKEND DOWN\nweb/w1 UP 1/3\nweb/BACKEND UP');
     const last = { ...samples, name: 'status{last_chk="refused, twice"}' };
     expect(
       readReply(jsonSpec({ json: false, samples: last, fields: [] }), reply(rows.join('\r\n'))).failure
@@ -131,7 +132,7 @@ describe('readReply', () => {
     ).toBe('no db');
     const one = { name: 'status{svname="w1"}', role: 'status', equals: 'UP' } as const;
     const spec = jsonSpec({ json: false, fields: [one] });
-    expect(readReply(spec, reply(rows.join('\n'))).answer.json).toEqual({ [one.name]: 'UP' });
+    expect(readReply(spec, reply(rows.join('\n'))).response.json).toEqual({ [one.name]: 'UP' });
   });
 
   it('says which status was expected when it is not 200', () => {
@@ -146,9 +147,9 @@ describe('readReply', () => {
   });
 
   it('shortens a long body and marks the end', () => {
-    const { answer } = readReply(textSpec(), reply('x'.repeat(5000)));
-    expect(answer.body).toHaveLength(BODY_KEPT_CHARS);
-    expect(answer.body.endsWith('…')).toBe(true);
+    const { response } = readReply(textSpec(), reply('x'.repeat(5000)));
+    expect(response.body).toHaveLength(BODY_KEPT_CHARS);
+    expect(response.body.endsWith('…')).toBe(true);
   });
 
   it('accepts a byte order mark and the encoding "identity"', () => {
@@ -165,11 +166,11 @@ describe('readReply', () => {
         fc.integer({ min: 200, max: 599 }),
         fc.string({ unit: 'binary' }),
         (body, status, text) => {
-          const { answer, failure } = readReply(spec, { status, statusText: text, location: text, body });
-          expect(answer.body).not.toMatch(CONTROL);
+          const { response, failure } = readReply(spec, { status, statusText: text, location: text, body });
+          expect(response.body).not.toMatch(CONTROL);
           if (failure === undefined) {
             expect(status).toBe(200);
-            expect(answer.json).toBeDefined();
+            expect(response.json).toBeDefined();
           } else expect(failure.detail).not.toMatch(CONTROL);
         },
       ),

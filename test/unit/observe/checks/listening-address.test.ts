@@ -4,7 +4,7 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import { createRoutes } from '../../../../src/observe/checks/routes.ts';
 import { startStopwatch } from '../../../../src/observe/checks/timing.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { target } from './target.ts';
 
 const row = (address: string, unit: string): string =>
@@ -25,7 +25,7 @@ const nodeWith = (...sockets: readonly (readonly [address: string, unit: string]
     listings += 1;
     return { ok: true, exitCode: 0, stdout: sockets.map((one) => row(...one)).join('\n') };
   };
-  const byRoute = createRoutes(new WeakMap(), () => ({ run }) as unknown as Link, {
+  const byRoute = createRoutes(new WeakMap(), () => ({ run }) as unknown as SshConnection, {
     ...systemClock,
     monotonic: () => 0,
   });
@@ -33,7 +33,7 @@ const nodeWith = (...sockets: readonly (readonly [address: string, unit: string]
     tried.push(host);
     const isOpen = sockets.some(([address]) => address === host);
     return startStopwatch(systemClock).result(
-      isOpen ? { answer: { kind: 'tcp' } } : { failure: { kind: 'refused', detail: '' } },
+      isOpen ? { response: { kind: 'tcp' } } : { failure: { kind: 'refused', detail: '' } },
     );
   };
   const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;

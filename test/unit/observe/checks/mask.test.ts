@@ -1,6 +1,6 @@
 /** A token that an endpoint repeats is hidden in whichever way it is written. */
 import { expect, it } from 'vitest';
-import { createMask } from '../../../../src/observe/checks/mask.ts';
+import { createMask } from '../../../../src/observe/checks/mask-credentials.ts';
 
 const TOKEN = 'k3y/Ab+c&d<e"f%41g\\h==';
 const mask = createMask({ 'x-token': TOKEN });

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { createPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import { createRenewalPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, target } from './target.ts';
 
-const periodsOf = (checks: number, isCalm = false): readonly number[] => {
-  const periodOf = createPeriods(() => isCalm);
+const periodsOf = (checks: number, isStable = false): readonly number[] => {
+  const periodOf = createRenewalPeriods(() => isStable);
   const all = Array.from({ length: checks }, (_, at) => target(80, jsonSpec(), { id: `svc@node${at}#web` }));
   all.forEach(periodOf);
   return all.map(periodOf);

@@ -1,11 +1,11 @@
 /** Builders of check targets on loopback for the probe tests. */
 import type { Check } from '../../../../src/model/checks/kinds.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
-import type { CheckSpec, OwnSchedule } from '../../../../src/model/topology.ts';
+import type { CheckSpec, ScheduleOverrides } from '../../../../src/model/topology.ts';
 
 type SpecOf<K extends CheckSpec['kind']> = Extract<CheckSpec, { kind: K }>;
 
-export const jsonSpec = (spec: Partial<Check<'http'> & OwnSchedule> = {}): Check<'http'> => ({
+export const jsonSpec = (spec: Partial<Check<'http'> & ScheduleOverrides> = {}): Check<'http'> => ({
   kind: 'https',
   json: true,
   id: 'health',
@@ -16,7 +16,7 @@ export const jsonSpec = (spec: Partial<Check<'http'> & OwnSchedule> = {}): Check
   ...spec,
 });
 
-export const textSpec = (spec: Partial<Check<'http'> & OwnSchedule> = {}): Check<'http'> => ({
+export const textSpec = (spec: Partial<Check<'http'> & ScheduleOverrides> = {}): Check<'http'> => ({
   kind: 'https',
   text: 'ok',
   fields: [],

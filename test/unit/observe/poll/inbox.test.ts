@@ -92,16 +92,16 @@ describe('the inbox', () => {
   it('knows the newest facts that are not delivered yet', () => {
     const { inbox } = open();
     inbox.start();
-    expect(inbox.waiting('node01', 'iam.service')).toBeUndefined();
+    expect(inbox.pendingFacts('node01', 'iam.service')).toBeUndefined();
     inbox.push(pushed('a'));
     inbox.observe(asked('b'));
-    expect(inbox.waiting('node01', 'iam.service')?.sub).toBe('b');
+    expect(inbox.pendingFacts('node01', 'iam.service')?.sub).toBe('b');
     inbox.push(pushed('c'));
-    expect(inbox.waiting('node01', 'iam.service')?.sub).toBe('c');
-    expect(inbox.waiting('node02', 'iam.service')).toBeUndefined();
-    expect(inbox.waiting('node01', 'flaredb.service')).toBeUndefined();
+    expect(inbox.pendingFacts('node01', 'iam.service')?.sub).toBe('c');
+    expect(inbox.pendingFacts('node02', 'iam.service')).toBeUndefined();
+    expect(inbox.pendingFacts('node01', 'flaredb.service')).toBeUndefined();
     vi.advanceTimersByTime(500);
-    expect(inbox.waiting('node01', 'iam.service')).toBeUndefined();
+    expect(inbox.pendingFacts('node01', 'iam.service')).toBeUndefined();
   });
 
   it('delivers nothing after it was stopped', () => {
@@ -123,9 +123,9 @@ it('lets poll results of a large cluster wait after a slow delivery, but not the
   inbox.observe(asked('a'));
   vi.advanceTimersByTime(500);
   expect(deliver).not.toHaveBeenCalled();
-  expect(inbox.isResting()).toBe(true);
+  expect(inbox.isCoolingDown()).toBe(true);
   inbox.push(pushed('b'));
   vi.advanceTimersByTime(5);
   expect(deliver).toHaveBeenCalledExactlyOnceWith([asked('a'), pushed('b')]);
-  expect(inbox.isResting()).toBe(false);
+  expect(inbox.isCoolingDown()).toBe(false);
 });

@@ -18,7 +18,7 @@ it('keeps the offsets of log files and the blind spots for the same connection',
     stdout: lines.join('\n'),
     stderr: '',
   });
-  const link = {
+  const connection = {
     state: () => ({ state: 'up', sinceMs: 0 }),
     spareChannels: () => 1,
     runLine: async (line: string) =>
@@ -32,11 +32,20 @@ it('keeps the offsets of log files and the blind spots for the same connection',
       return answer(['plasmatop:range', 'read 9 0 0 0 0 0']);
     },
   };
-  const context = { node: world.inventory.nodes[0], link, topology: world.topology, clock: systemClock };
-  const options = { also: [], memories: new WeakMap() as CollectorMemories, cluster: () => judged(world) };
+  const context = {
+    node: world.inventory.nodes[0],
+    connection,
+    topology: world.topology,
+    clock: systemClock,
+  };
+  const options = {
+    optInCollectors: [],
+    memories: new WeakMap() as CollectorMemories,
+    cluster: () => judged(world),
+  };
   const [first, second] = [1, 2].map(() => createNodeCollector(context as never, options));
   const readLogs = (node: typeof first) =>
-    node?.collectors.find(({ name }) => name === 'traffic')?.ask(new AbortController().signal);
+    node?.collectors.find(({ name }) => name === 'traffic')?.collect(new AbortController().signal);
   await readLogs(first);
   expect(second?.blindSpots()).toMatchObject([{ subject: 'iam/b.log' }]);
   await readLogs(second);

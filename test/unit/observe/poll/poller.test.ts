@@ -103,14 +103,15 @@ describe('the poller', () => {
     const poller = poll([looks.well.task, looks.unhealthy.task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(20_000);
-    expect(poller.behindMs()).toBe(0);
+    expect(poller.lagMs()).toBe(0);
     isLate = true;
     await vi.advanceTimersByTimeAsync(10_000);
-    expect(poller.behindMs()).toBeGreaterThan(7000);
+    expect(poller.lagMs()).toBeGreaterThan(7000);
   });
 
   it('runs healthy tasks less often if told to, but failing ones as often as before', async () => {
-    const [well, unhealthy] = [counted('well'), counted('ill', () => false)];
+    const well = counted('well');
+    const unhealthy = counted('ill', () => false);
     poll([well.task, unhealthy.task], { stretch: () => 3 }).start();
     await vi.advanceTimersByTimeAsync(2900);
     expect([well.seen.runs, unhealthy.seen.runs]).toEqual([1, 3]);
@@ -149,7 +150,7 @@ describe('the poller', () => {
 
   it('changes the interval of a task as soon as the task asks for it', async () => {
     const { task, seen } = counted('a');
-    poll([{ ...task, intervalMs: 60_000, paceMs: () => (seen.runs < 3 ? 1000 : 60_000) }]).start();
+    poll([{ ...task, intervalMs: 60_000, nextIntervalMs: () => (seen.runs < 3 ? 1000 : 60_000) }]).start();
     await vi.advanceTimersByTimeAsync(2000);
     expect(seen.runs).toBe(3);
     await vi.advanceTimersByTimeAsync(59_999);

@@ -1,13 +1,13 @@
 /** Tests in which order the operator is asked about refused logins. */
 import { expect, it } from 'vitest';
-import { needsPerson } from '../../../../src/model/lookup.ts';
-import type { LinkState } from '../../../../src/model/observation.ts';
-import { askAll } from '../../../../src/observe/ssh/ask.ts';
+import { needsOperator } from '../../../../src/model/lookup.ts';
+import type { SshState } from '../../../../src/model/observation.ts';
 import type { Login } from '../../../../src/observe/ssh/login.ts';
+import { promptEachLogin } from '../../../../src/observe/ssh/prompt.ts';
 
 it('nodes that always refuse do not keep the others from their turn', async () => {
   const failure = { kind: 'auth', detail: 'Permission denied (publickey).', remedy: '' } as const;
-  const refused: LinkState = { state: 'failed', sinceMs: 0, failure };
+  const refused: SshState = { state: 'failed', sinceMs: 0, failure };
   let asked = '';
   const nodes = [...'abcde'].map((name) => {
     const login: Login = {
@@ -31,6 +31,7 @@ it('nodes that always refuse do not keep the others from their turn', async () =
     };
     return { name, login };
   });
-  for (let round = 0; round < 3; round += 1) await askAll(nodes, () => [], { onLine: () => {} }, needsPerson);
+  for (let round = 0; round < 3; round += 1)
+    await promptEachLogin(nodes, () => [], { onLine: () => {} }, needsOperator);
   expect(asked).toBe('abcdeabcd');
 });

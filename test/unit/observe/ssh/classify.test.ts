@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
-import { classifyConnection } from '../../../../src/observe/ssh/classify.ts';
+import { classifyConnection } from '../../../../src/observe/ssh/classify-failure.ts';
 
 /** What the OpenSSH client really printed, see test/fixtures/ssh. */
 const said = (name: string): string =>

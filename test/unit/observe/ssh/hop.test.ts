@@ -1,7 +1,7 @@
 /** Tests which jump host is read from the settings of ssh. */
 import { expect, it } from 'vitest';
-import { parseEffective } from '../../../../src/observe/ssh/effective.ts';
-import { hopOf } from '../../../../src/observe/ssh/jumps.ts';
+import { parseEffective } from '../../../../src/observe/ssh/effective-config.ts';
+import { hopOf } from '../../../../src/observe/ssh/jump-hosts.ts';
 
 const hopFor = (setting: string) => {
   const effective = parseEffective(`hostname node01\nport 22\n${setting}\n`);

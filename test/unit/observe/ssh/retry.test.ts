@@ -1,18 +1,23 @@
 /** When ssh is retried: rarely for a silent host, often for a host that boots, not after a refused login. */
 import { describe, expect, test } from 'vitest';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
-import { failedAgain, retryDelayMs, retryNow, type Tries } from '../../../../src/observe/ssh/retry.ts';
+import {
+  type RetryState,
+  recordFailedLogin,
+  resetBackoff,
+  retryDelayMs,
+} from '../../../../src/observe/ssh/retry.ts';
 
 /** The waits after these failures, if the attempts themselves take no time. */
 const waitsOf = (
   kinds: readonly SshFailureKind[],
-  first?: Tries,
+  first?: RetryState,
   nowMs = 0,
 ): readonly (number | undefined)[] => {
   let tries = first;
   let atMs = nowMs;
   return kinds.map((kind) => {
-    tries = failedAgain(tries, { kind }, atMs);
+    tries = recordFailedLogin(tries, { kind }, atMs);
     const waitMs = retryDelayMs(tries, atMs);
     atMs += waitMs ?? 0;
     return waitMs;
@@ -59,19 +64,19 @@ describe('the next attempt', () => {
 
   test('comes soon if the host answers in another way, unless somebody must fix the failure', () => {
     const silent = { kind: 'timeout', count: 9 } as const;
-    const heard = retryNow(silent, 50_000);
+    const heard = resetBackoff(silent, 50_000);
     expect(waitsOf(times(3, 'timeout'), heard, 50_000)).toEqual([1000, 2000, 3000]);
     for (const kind of ['auth', 'host-key-changed', 'host-key-unknown', 'config', 'no-client'] as const) {
-      expect(retryNow({ kind, count: 1 }, 0), kind).toBeUndefined();
+      expect(resetBackoff({ kind, count: 1 }, 0), kind).toBeUndefined();
     }
   });
 });
 
 describe('a ProxyCommand that may wait for a sign-on', () => {
-  const minutesAfter = (first: Tries | undefined): readonly number[] => {
+  const minutesAfter = (first: RetryState | undefined): readonly number[] => {
     let tries = first;
     return Array.from({ length: 7 }, () => {
-      tries = failedAgain(tries, { kind: 'timeout', mayAwaitSignOn: true }, 0);
+      tries = recordFailedLogin(tries, { kind: 'timeout', mayAwaitSignOn: true }, 0);
       return (retryDelayMs(tries, 0) ?? Number.NaN) / 60_000;
     });
   };
@@ -81,6 +86,8 @@ describe('a ProxyCommand that may wait for a sign-on', () => {
   });
 
   test('is started sooner after a connection has ended, because the host may reboot', () => {
-    expect(minutesAfter(failedAgain(undefined, { kind: 'closed' }, 0))).toEqual([1, 2, 4, 8, 16, 32, 60]);
+    expect(minutesAfter(recordFailedLogin(undefined, { kind: 'closed' }, 0))).toEqual([
+      1, 2, 4, 8, 16, 32, 60,
+    ]);
   });
 });

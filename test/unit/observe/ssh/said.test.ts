@@ -1,15 +1,15 @@
 /** Tests how a banner is told from the lines of ssh itself. */
 import { expect, it } from 'vitest';
-import { classifyConnection } from '../../../../src/observe/ssh/classify.ts';
-import { splitBanner } from '../../../../src/observe/ssh/said.ts';
+import { splitBanner } from '../../../../src/observe/ssh/banner.ts';
+import { classifyConnection } from '../../../../src/observe/ssh/classify-failure.ts';
 
 it.each([
   ['Idle sessions are timed out.', 'closed'],
   ['channel 0: open failed: connect failed: Connection timed out\r\nstdio forwarding failed', 'timeout'],
   ['nc: Connection refused\r\nkex_exchange_identification: Connection closed by remote host', 'refused'],
 ])('behind a proxy, a connection that is closed after %j is %s', (text, kind) => {
-  const { own } = splitBanner(`${text}\r\nConnection closed by UNKNOWN port 65535\r\n`, true);
-  expect(classifyConnection(own).kind).toBe(kind);
+  const { sshOutput } = splitBanner(`${text}\r\nConnection closed by UNKNOWN port 65535\r\n`, true);
+  expect(classifyConnection(sshOutput).kind).toBe(kind);
 });
 
 it('a line between stars is part of the banner, unless it is the warning of OpenSSH', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { ACCOUNT_LINE, parseAccount, rightsCollector } from '../../../../src/observe/systemd/rights.ts';
+import type { RunResult, SshConnection } from '../../../../src/observe/ssh/types.ts';
+import { ACCOUNT_LINE, parseAccount, rightsCollector } from '../../../../src/observe/sudo/rights.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
@@ -32,13 +32,13 @@ describe('the check of an account’s rights', () => {
 
   it('asks once, and returns nothing if the answer was cut', async () => {
     const lines: string[] = [];
-    const linkThat = (result: RunResult): Link =>
+    const linkThat = (result: RunResult): SshConnection =>
       ({
         runLine: async (line: string) => {
           lines.push(line);
           return result;
         },
-      }) as unknown as Link;
+      }) as unknown as SshConnection;
     const ran = { exitCode: 0, stderr: '', truncated: false, durationMs: 1 };
     const root = linkThat({ ok: true, ...ran, stdout: answer('0', '', BUS) });
     expect(await collectorOn(rightsCollector, root)()).toMatchObject({ by: 'account', privilege: 'root' });

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { changeText } from '../../../../src/diagnose/clues/changes.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { changesCollector } from '../../../../src/observe/systemd/changes.ts';
+import { changesCollector } from '../../../../src/observe/software/changes.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const PROFILE = '/nix/var/nix/profiles/system';

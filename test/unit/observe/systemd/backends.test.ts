@@ -1,9 +1,9 @@
 /** The collector of backends, with the recorded output of journalctl for a real HAProxy. */
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import { backendsCollector } from '../../../../src/observe/systemd/backends.ts';
-import type { Blindness } from '../../../../src/observe/systemd/blind-spots.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { backendsCollector } from '../../../../src/observe/journal/balancer-backends.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { journalLines } from '../../../helpers/haproxy-journal.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
@@ -15,7 +15,8 @@ const outage = lines.slice(0, indexOf('web/spare is UP'));
 
 const balancer = () => {
   const next = { lines: [] as readonly string[], exitCode: 0, stderr: '' };
-  const [commands, blindness] = [[] as string[], [] as Blindness[]];
+  const commands = [] as string[];
+  const blindness = [] as BlindSpotReason[];
   const run = async (command: readonly string[]) => {
     commands.push(command.join(' '));
     return { ok: true, ...next, stdout: `${next.lines.toReversed().join('\n')}\n` };

@@ -1,7 +1,7 @@
 /** Reads the last lines of failing units from the journal of a simulated node. */
 import { expect, it } from 'vitest';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
-import { backlogCollector } from '../../../../src/observe/systemd/log-samples.ts';
+import { backlogCollector } from '../../../../src/observe/journal/log-samples.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { UNIT_PROPERTIES, withProperties } from '../../../../src/observe/systemd/show.ts';
+import { UNIT_PROPERTIES, withProperties } from '../../../../src/observe/systemd/unit-facts.ts';
 import { propertyText } from '../../../../src/observe/systemd/unit-signals.ts';
 
 const known: UnitFacts = {

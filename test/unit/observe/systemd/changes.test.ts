@@ -6,8 +6,8 @@ import { changeText } from '../../../../src/diagnose/clues/changes.ts';
 import { changeEvents } from '../../../../src/history/incident/change-events.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { parseRecords } from '../../../../src/logs/journal-record.ts';
-import { changesCollector, parseNodeChanges } from '../../../../src/observe/systemd/changes.ts';
-import { sudoLogCollector } from '../../../../src/observe/systemd/sudo-log.ts';
+import { changesCollector, parseNodeChanges } from '../../../../src/observe/software/changes.ts';
+import { sudoLogCollector } from '../../../../src/observe/sudo/sudo-log.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const read = (name: string): string =>
@@ -124,7 +124,7 @@ it('makes one row of a burst, and of the same on two nodes', () => {
       ['a', { atMs: nowMs, hasJournal: true, changes: parsed() }],
       ['b', { atMs: nowMs, hasJournal: true, changes: parsed({ sudo: '' }, 5000) }],
     ]),
-  ).map(({ change, reason }) => `${change.nodes} ${change.word} ${reason}`);
+  ).map(({ change, reason }) => `${change.nodes} ${change.label} ${reason}`);
   expect(rows).toContain('a,b package shop-agent 1.0 installed, shop-agent 1.0 → 1.1, shop-agent removed');
   expect(rows).toContain('a sudo root ran sudo systemctl daemon-reload');
   expect(rows.join()).not.toContain('systemctl restart');
@@ -155,7 +155,7 @@ it('names a person only if root or that account wrote the line', async () => {
     };
     const link = { node: 'web', run, state: () => ({ state: 'up', sinceMs: 0 }) as const };
     const answer = await collectorOn(sudoLogCollector, link)();
-    return (answer?.kind === 'view' ? answer.data.sudoActs : [])?.flatMap(({ units }) => units);
+    return (answer?.kind === 'view' ? answer.data.sudoActions : [])?.flatMap(({ units }) => units);
   };
   const passwd = 'alice:x:1000:1000::/home/alice:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n';
   expect(await actsWith(passwd)).toEqual(['own.service', 'by-root.service']);

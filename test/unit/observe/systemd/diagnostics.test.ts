@@ -1,7 +1,7 @@
 /** Tests which connections the diagnostics try from a failing instance to a dependency that has no port check. */
 import { expect, it } from 'vitest';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
-import { diagnosticsCollector } from '../../../../src/observe/systemd/diagnostics.ts';
+import { diagnosticsCollector } from '../../../../src/observe/processes/diagnostics.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
 import { fail, judged, looked, rounds, seen, unit, worldOf } from '../../diagnose/world.ts';
@@ -26,8 +26,8 @@ const clusterWithHangingWorker = () => {
   world = rounds(rounds(world, 3), 4, (_, atMs) => fail(atMs, 'timeout'));
   for (const { name: node, address, services } of nodes) {
     world = seen(world, [
-      { kind: 'link', node, link: { state: 'up', sinceMs: 0 } },
-      { kind: 'processStats', node, answer: { processes: [], addresses: [address], unanswered: [] } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: 0 } },
+      { kind: 'processStats', node, response: { processes: [], addresses: [address], unanswered: [] } },
     ]);
     world = looked(
       world,

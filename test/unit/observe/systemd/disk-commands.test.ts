@@ -2,12 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import {
   type DiskCommand,
-  type Hanging,
+  faultyDiskCommands,
+  type HangingCommands,
   hangingAfter,
   planDisks,
-  unanswered,
-} from '../../../../src/observe/systemd/disk-commands.ts';
-import { lateDiskCommands, mountsToAsk } from '../../../../src/observe/systemd/host.ts';
+} from '../../../../src/observe/host/disk-commands.ts';
+import { mountsToQuery, timedOutDiskCommands } from '../../../../src/observe/host/host-command.ts';
 
 const node = { mounts: ['/', '/mnt'], folders: ['/mnt/a', '/var/b'], isBusybox: false };
 const names = (questions: readonly DiskCommand[]): string =>
@@ -19,17 +19,17 @@ const needsMnt = ({ argv }: DiskCommand): boolean =>
 
 /** Asks a node whose /mnt hangs until `backMs`, every 12 s for an hour. */
 const hour = (isKillable: boolean, backMs = Number.POSITIVE_INFINITY) => {
-  let hanging: Hanging = new Map();
+  let hanging: HangingCommands = new Map();
   let processes: readonly string[] = [];
   const rounds: string[] = [];
   const hung: DiskCommand[] = [];
   for (let nowMs = 0; nowMs < 3_600_000; nowMs += 12_000) {
     if (nowMs >= backMs) processes = [];
     const plan = planDisks({ ...node, processes, hanging, nowMs });
-    const late = nowMs < backMs ? plan.ask.filter(needsMnt) : [];
+    const late = nowMs < backMs ? plan.toRun.filter(needsMnt) : [];
     if (!isKillable) processes = [...processes, ...late.map(({ argv }) => `7 ${argv.join(' ')}`)];
     hanging = hangingAfter(hanging, plan, late, nowMs);
-    rounds.push(names(plan.ask));
+    rounds.push(names(plan.toRun));
     hung.push(...late);
   }
   return { rounds, hung, processes };
@@ -44,7 +44,7 @@ describe('while a mount hangs', () => {
 
   it('the next console leaves no further process', () => {
     const { processes } = hour(false);
-    expect(names(planDisks({ ...node, processes, hanging: new Map(), nowMs: 0 }).ask)).toBe('/ /var/b');
+    expect(names(planDisks({ ...node, processes, hanging: new Map(), nowMs: 0 }).toRun)).toBe('/ /var/b');
   });
 
   it('a question that can be killed is asked ever more rarely', () => {
@@ -61,21 +61,23 @@ describe('while the question about all mounts is left out', () => {
   const detached = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
 
   it('its old process is no fault once every mount answers', () => {
-    expect(unanswered(planDisks({ ...detached, processes }), [])).toEqual([]);
+    expect(faultyDiskCommands(planDisks({ ...detached, processes }), [])).toEqual([]);
   });
 
   it('a mount that still hangs is a fault', () => {
-    expect(names(unanswered(planDisks({ ...detached, mounts: node.mounts, processes }), []))).toBe('/mnt');
+    expect(names(faultyDiskCommands(planDisks({ ...detached, mounts: node.mounts, processes }), []))).toBe(
+      '/mnt',
+    );
   });
 
   it('it is a fault if no mount could be asked instead', () => {
-    expect(names(unanswered(planDisks({ ...detached, mounts: [], processes }), []))).toBe('disks');
+    expect(names(faultyDiskCommands(planDisks({ ...detached, mounts: [], processes }), []))).toBe('disks');
   });
 
   it('it is a fault if it was killed and rests', () => {
     const first = planDisks({ ...detached, processes: [] });
-    const hanging = hangingAfter(new Map(), first, first.ask, 0);
-    expect(names(unanswered(planDisks({ ...detached, processes: [], hanging }), []))).toBe('disks');
+    const hanging = hangingAfter(new Map(), first, first.toRun, 0);
+    expect(names(faultyDiskCommands(planDisks({ ...detached, processes: [], hanging }), []))).toBe('disks');
   });
 });
 
@@ -97,7 +99,7 @@ it('a question hangs if it has used up its time without a word, not if it fails 
   ]
     .map((line) => (line === 'time' || line === 'disks' ? `plasmatop:${line}` : line))
     .join('\n');
-  expect(names(lateDiskCommands(answer, asked))).toBe('/hangs');
+  expect(names(timedOutDiskCommands(answer, asked))).toBe('/hangs');
 });
 
 it('each file system that may hold data is asked about once, and no path with odd characters', () => {
@@ -110,5 +112,5 @@ it('each file system that may hold data is asked about once, and no path with od
     '33 28 0:33 / /mnt/s3 rw - fuse.s3fs s3fs rw',
     '34 28 0:34 / /mnt/a;b rw - fuse.s3fs s3fs rw',
   ];
-  expect(mountsToAsk(mounts)).toEqual(['/', '/mnt/s3', '/var/log']);
+  expect(mountsToQuery(mounts)).toEqual(['/', '/mnt/s3', '/var/log']);
 });

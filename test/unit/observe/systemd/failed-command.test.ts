@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { judgeUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
+import { evaluateUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { resultText } from '../../../../src/diagnose/reasons/unit-end.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Service } from '../../../../src/model/topology.ts';
-import { endOf } from '../../../../src/model/unit.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { unitEndOf } from '../../../../src/model/unit-state.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { createUnitDetails } from '../../../../src/observe/systemd/unit-details.ts';
 
 const TIMES = 'start_time=[Thu 2026-12-24 14:41:50 UTC] ; stop_time=[Thu 2026-12-24 14:41:52 UTC] ; pid=103';
@@ -39,8 +39,8 @@ const asking = () => {
     asked,
     /** How each unit ended, in words. */
     ask: async (...units: readonly UnitFacts[]) => {
-      await details.read(shellOn({ runLine } as unknown as Link), { atMs: 0, units }, []);
-      return details.addTo({ atMs: 0, units }, []).units.map((unit) => resultText(endOf(unit)));
+      await details.read(shellOn({ runLine } as unknown as SshConnection), { atMs: 0, units }, []);
+      return details.addTo({ atMs: 0, units }, []).units.map((unit) => resultText(unitEndOf(unit)));
     },
   };
 };
@@ -75,7 +75,7 @@ describe('a unit that fails although its main process does not', () => {
     ['was stopped', { exitHow: 2, exitCode: 15 }],
   ])('says no more than that until the command is known: its main process %s', (_, main) => {
     const { snapshot, service } = { snapshot: { atMs: 0, units: [] }, service: { startMs: 0 } as Service };
-    const text = (unit: UnitFacts) => reasonText(judgeUnit(service, unit, snapshot, 0)?.reason);
+    const text = (unit: UnitFacts) => reasonText(evaluateUnit(service, unit, snapshot, 0)?.reason);
     expect(text(failed('pre', main))).toBe('failed');
     const trying = { active: 'activating', sub: 'auto-restart', restarts: 1 };
     expect(text(failed('pre', { ...trying, ...main }))).toBe('keeps restarting, 1 restart');

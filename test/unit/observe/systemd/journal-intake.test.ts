@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createJournalIntake, type JournalIntake } from '../../../../src/observe/systemd/journal-intake.ts';
+import { createJournalIntake, type JournalIntake } from '../../../../src/observe/journal/journal-intake.ts';
 
 const UNITS = new Set(['a.service', 'b.service']);
 const line = (index: number, unit = 'a.service', extra: Readonly<Record<string, unknown>> = {}): string =>
@@ -53,7 +53,7 @@ describe('the intake of a journal', () => {
     let held = 0;
     for (let from = 1; from <= 100_000; from += 1000) {
       take(intake, lines(from, from + 1000));
-      held = Math.max(held, intake.held());
+      held = Math.max(held, intake.bufferedChars());
     }
     const { entries, dropped } = intake.drain();
     expect(entries.map((entry) => entry.line.unit)).toEqual(['b.service', ...Array(50).fill('a.service')]);
@@ -69,7 +69,7 @@ describe('the intake of a journal', () => {
     let held = 0;
     for (let index = 0; index < 500; index += 1) {
       take(intake, line(index, index % 2 === 0 ? 'a.service' : 'b.service', fat));
-      held = Math.max(held, intake.held());
+      held = Math.max(held, intake.bufferedChars());
     }
     expect(held).toBeLessThan(1024 * 1024);
     const { entries, dropped } = intake.drain();
@@ -81,7 +81,7 @@ describe('the intake of a journal', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     for (let index = 0; index < 100; index += 1) {
       take(intake, 'x'.repeat(10_000));
-      expect(intake.held()).toBeLessThanOrEqual(64 * 1024 + 10_000);
+      expect(intake.bufferedChars()).toBeLessThanOrEqual(64 * 1024 + 10_000);
     }
     take(intake, `\n${line(7)}`);
     const { entries, dropped } = intake.drain();

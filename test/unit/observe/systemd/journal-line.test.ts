@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseJournalLine, unitAtGlance } from '../../../../src/observe/systemd/journal-line.ts';
+import { parseJournalLine, unitOfRawLine } from '../../../../src/observe/journal/journal-line.ts';
 
 const said = (name: string): readonly string[] =>
   readFileSync(fileURLToPath(new URL(`../../../fixtures/systemd/${name}`, import.meta.url)), 'utf8')
@@ -140,14 +140,16 @@ describe('a line of journalctl -o json', () => {
 describe('the quick search for the unit of a line', () => {
   it('finds the same unit as the parser, despite forged fields in a message', () => {
     const forged = { MESSAGE: '","_SYSTEMD_UNIT":"iam.service","x":"', UNIT: 'iam.service' };
-    expect(unitAtGlance(line(forged), UNITS)).toBe('chainfire.service');
-    expect(unitAtGlance(line({ _SYSTEMD_UNIT: 'odd\\x2dname.service' }), UNITS)).toBe('odd\\x2dname.service');
-    expect(unitAtGlance(line({ _SYSTEMD_UNIT: 'init.scope', UNIT: 'iam.service' }), UNITS)).toBe(
+    expect(unitOfRawLine(line(forged), UNITS)).toBe('chainfire.service');
+    expect(unitOfRawLine(line({ _SYSTEMD_UNIT: 'odd\\x2dname.service' }), UNITS)).toBe(
+      'odd\\x2dname.service',
+    );
+    expect(unitOfRawLine(line({ _SYSTEMD_UNIT: 'init.scope', UNIT: 'iam.service' }), UNITS)).toBe(
       'iam.service',
     );
-    expect(unitAtGlance(line({ _SYSTEMD_UNIT: 'other.service' }), UNITS)).toBeUndefined();
+    expect(unitOfRawLine(line({ _SYSTEMD_UNIT: 'other.service' }), UNITS)).toBeUndefined();
     for (const one of said('start-limit-journal-json.out')) {
-      expect(unitAtGlance(one, UNITS)).toBe(parseJournalLine(one, UNITS)?.line.unit);
+      expect(unitOfRawLine(one, UNITS)).toBe(parseJournalLine(one, UNITS)?.line.unit);
     }
   });
 });

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { findRow } from '../../../../src/logs/filter-rows.ts';
-import type { LogRow } from '../../../../src/logs/model.ts';
-import { parseJournalLine } from '../../../../src/observe/systemd/journal-line.ts';
-import { literalPattern, tolerantPattern } from '../../../../src/observe/systemd/journal-search.ts';
+import type { LogRow } from '../../../../src/logs/log-types.ts';
+import { parseJournalLine } from '../../../../src/observe/journal/journal-line.ts';
+import { literalPattern, tolerantPattern } from '../../../../src/observe/journal/journal-search.ts';
 
 const FILE = new URL('../../../fixtures/systemd/journal-scripts-colours-257.out', import.meta.url);
 const LINES = readFileSync(FILE, 'utf8').trim().split('\n');

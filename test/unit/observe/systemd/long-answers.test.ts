@@ -1,6 +1,6 @@
 /** A node that answers far more than it was asked. */
 import { expect, it } from 'vitest';
-import { parseSnapshot } from '../../../../src/observe/systemd/systemd.ts';
+import { parseSnapshot } from '../../../../src/observe/systemd/snapshot.ts';
 
 const block = (name: string): string =>
   `Id=${name}.service\nLoadState=loaded\nActiveState=active\nSubState=running\n`;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import type { RunResult, SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { createUnitDetails } from '../../../../src/observe/systemd/unit-details.ts';
 
 const MIB = 1024 ** 2;
@@ -27,7 +27,7 @@ const asking = (blocks: Readonly<Record<string, string>>) => {
     now,
     ask: async (facts: UnitFacts) => {
       const snapshot = { atMs: 0, units: [facts] };
-      await details.read(shellOn({ runLine } as unknown as Link), snapshot, [facts.unit]);
+      await details.read(shellOn({ runLine } as unknown as SshConnection), snapshot, [facts.unit]);
       return details.addTo(snapshot, [facts.unit]).units[0]?.memory;
     },
   };

@@ -1,9 +1,9 @@
 /** Tests what follows from unit files that are links into a read-only store. Paths and mounts are those of the lab. */
 
 import { expect, it } from 'vitest';
-import { unitResults } from '../../../../src/commands/doctor/units.ts';
-import { parseHost } from '../../../../src/observe/systemd/host.ts';
-import { manifestCollector } from '../../../../src/observe/systemd/manifest.ts';
+import { unitResults } from '../../../../src/commands/doctor/installed-units.ts';
+import { parseHost } from '../../../../src/observe/host/host-command.ts';
+import { manifestCollector } from '../../../../src/observe/software/manifest.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { looked, seen, unit, worldOf } from '../../diagnose/world.ts';
 

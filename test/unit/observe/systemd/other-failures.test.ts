@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { unitHistoryCollector } from '../../../../src/observe/systemd/unit-changes.ts';
+import { unitHistoryCollector } from '../../../../src/observe/systemd/unit-history.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const ask = async (ran: object) => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { numberedParts, parseParts, partsLine } from '../../../../src/observe/systemd/parts.ts';
-import { parseSocketTable } from '../../../../src/observe/systemd/sockets.ts';
+import { numberedParts, parseParts, partsLine } from '../../../../src/observe/collect/parts.ts';
+import { parseSocketTable } from '../../../../src/observe/sockets/sockets.ts';
 
 const asked = { kernel: [['uname', '-r']], skipped: undefined, files: [['ls', 'a b']] };
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Connection } from '../../../../src/model/diagnostics.ts';
+import type { ConnectResult } from '../../../../src/model/diagnostics.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import type { Endpoint } from '../../../../src/model/process-stats.ts';
-import { closedPeerPorts, peersOf } from '../../../../src/observe/systemd/peer-ports.ts';
+import { closedPeerPorts, peersOf } from '../../../../src/observe/sockets/peer-ports.ts';
 import { planOn, type Setup, STOPPED, smallCluster } from '../../act/plan/small-cluster.ts';
 
 const app = { ports: [{ port: 4567, name: 'peers' }], checks: [{ id: 'port', kind: 'tcp', port: 3306 }] };
@@ -15,7 +15,7 @@ const clusterWith = (unanswered: readonly Endpoint[], setup: Setup = {}) =>
       (index): Observation => ({
         kind: 'processStats',
         node: `node0${index}`,
-        answer: {
+        response: {
           processes: [],
           addresses: ['172.17.0.1', `10.0.0.${index}`, `10.1.0.${index}`],
           unanswered: index === 1 ? unanswered : [],
@@ -28,7 +28,7 @@ const clusterWith = (unanswered: readonly Endpoint[], setup: Setup = {}) =>
 /** Tests the peers of node01, while only these addresses accept connections. */
 const closedWith = async (open: readonly string[], setup?: Setup): Promise<readonly Endpoint[]> => {
   const cluster = clusterWith([], setup);
-  const resultOf = (path: string): Connection =>
+  const resultOf = (path: string): ConnectResult =>
     open.some((host) => path === `${host}/4567`) ? 'accepted' : 'refused';
   const peers = peersOf(cluster, [planOn(cluster, 'restart')]);
   const closed = await closedPeerPorts(
@@ -44,10 +44,9 @@ it('degrades a member whose peer port is closed at all of its own addresses, whi
   expect(closed).toEqual([{ host: '10.0.0.3', port: 4567 }]);
   const cluster = clusterWith(closed);
   expect(cluster.instances.get('app@node03')?.verdict).toBe('degraded');
-  expect(['app@node01', 'app@node03'].map((name) => planOn(cluster, 'restart', name).typed)).toEqual([
-    'app',
-    undefined,
-  ]);
+  expect(
+    ['app@node01', 'app@node03'].map((name) => planOn(cluster, 'restart', name).confirmationText),
+  ).toEqual(['app', undefined]);
 });
 
 it.each<[string, Setup]>([

@@ -5,10 +5,10 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import type { ProgramHistories } from '../../../../src/logs/program-events.ts';
 import { addLine, type Manager, programsAt } from '../../../../src/logs/program-events.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import type { Blindness } from '../../../../src/observe/systemd/blind-spots.ts';
-import { marker } from '../../../../src/observe/systemd/parts.ts';
-import { programsCollector } from '../../../../src/observe/systemd/programs.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import type { BlindSpotReason } from '../../../../src/observe/collect/blind-spots.ts';
+import { marker } from '../../../../src/observe/collect/parts.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { programsCollector } from '../../../../src/observe/processes/managed-programs.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { unit } from '../../diagnose/world.ts';
 
@@ -46,11 +46,10 @@ test('supervisord: the faults end when the programs run again', () => {
 
 test('supervisord: orderly restarts and a single crash are no crash loop', () => {
   const at = (text: string) => [0, `2026-12-29 18:00:00,000 INFO ${text}`] as const;
-  const [stop, start] = [at('stopped: a (terminated by SIGTERM)'), at("spawned: 'a' with pid 2")];
-  const [done, crash] = [
-    at('exited: a (exit status 0; expected)'),
-    at('exited: a (exit status 1; not expected)'),
-  ];
+  const stop = at('stopped: a (terminated by SIGTERM)');
+  const start = at("spawned: 'a' with pid 2");
+  const done = at('exited: a (exit status 0; expected)');
+  const crash = at('exited: a (exit status 1; not expected)');
   const lines = [stop, start, stop, start, stop, start, done, start, done, start, done, start, crash];
   expect(statesOf('supervisord', lines, 1000)).toEqual({ a: 'running' });
   expect(statesOf('supervisord', [start, stop], 60_000)).toEqual({ a: 'stopped' });
@@ -72,7 +71,8 @@ test('Docker: three ends of one container are a loop, unless Docker itself was r
 
 /** Runs the collector twice on a node with one unit. */
 const collect = async (facts: UnitFacts, answer: (command: string) => string) => {
-  const [commands, blindness] = [[] as string[], [] as Blindness[]];
+  const commands = [] as string[];
+  const blindness = [] as BlindSpotReason[];
   const run = async (command: string | readonly string[]) => {
     commands.push(`${command}`);
     return { ok: true, exitCode: 0, stdout: answer(`${command}`), stderr: '' };

@@ -1,7 +1,7 @@
 /** Tests the reading of accept queues, with the output of `ss` from Debian 12. */
 
 import { expect, it } from 'vitest';
-import { parseQueues, queuesCollector } from '../../../../src/observe/systemd/queues.ts';
+import { parseQueues, queuesCollector } from '../../../../src/observe/sockets/accept-queues.ts';
 
 it('finds the queues of watched units on ports and on Unix sockets', () => {
   const lines = [

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { readJournal } from '../../../../src/observe/systemd/journal-query.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import { readJournal } from '../../../../src/observe/journal/journal-query.ts';
 
 const UNIT = 'iam.service';
 const entry = (second: number): string =>
@@ -23,7 +23,7 @@ it.each([
     runLine: async () => ran,
     state: () => ({ state: 'up', sinceMs: 0 }),
   });
-  const { entries, trouble } = await readJournal(shell, ask, false);
-  expect(trouble?.detail).toEqual(detail);
+  const { entries, problem } = await readJournal(shell, ask, false);
+  expect(problem?.detail).toEqual(detail);
   expect(entries.map(({ line }) => line.text)).toEqual(['line 2', 'line 3']);
 });

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { linesOf } from '../../../../src/observe/systemd/parts.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
-import { parseJobs } from '../../../../src/observe/systemd/systemd.ts';
+import { linesOf } from '../../../../src/observe/collect/parts.ts';
+import { parseJobs } from '../../../../src/observe/systemd/snapshot.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { cases } from '../../../helpers/cases.ts';
 
 const directory = new URL('../../../fixtures/systemd/', import.meta.url);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
+import type { RunResult, SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { relationsCollector } from '../../../../src/observe/systemd/relations.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
@@ -50,16 +50,16 @@ describe('a partly unusable output', () => {
   });
 });
 
-const linkThat = (result: RunResult): { link: Link; sent: string[] } => {
+const linkThat = (result: RunResult): { connection: SshConnection; sent: string[] } => {
   const sent: string[] = [];
-  const runLine: Link['runLine'] = async (command) => {
+  const runLine: SshConnection['runLine'] = async (command) => {
     sent.push(command);
     return result;
   };
   const refuse = (): never => {
     throw new Error('not asked for');
   };
-  const link: Link = {
+  const connection: SshConnection = {
     node: 'node01',
     state: () => ({ state: 'up', sinceMs: 0 }),
     run: refuse,
@@ -69,7 +69,7 @@ const linkThat = (result: RunResult): { link: Link; sent: string[] } => {
     isIndirect: async () => false,
     spareChannels: refuse,
   };
-  return { link, sent };
+  return { connection, sent };
 };
 
 const said = (change: Partial<Extract<RunResult, { ok: true }>>): RunResult => ({
@@ -82,13 +82,13 @@ const said = (change: Partial<Extract<RunResult, { ok: true }>>): RunResult => (
   ...change,
 });
 
-const ask = (link: Link, units: readonly string[] = ['flaredb.service']) =>
-  collectorOn(relationsCollector, link)({ units });
+const ask = (connection: SshConnection, units: readonly string[] = ['flaredb.service']) =>
+  collectorOn(relationsCollector, connection)({ units });
 
 describe('the question for relations', () => {
   test('is one command', async () => {
-    const { link, sent } = linkThat(said({}));
-    expect(await ask(link)).toEqual([
+    const { connection, sent } = linkThat(said({}));
+    expect(await ask(connection)).toEqual([
       {
         ...NONE,
         unit: 'flaredb.service',
@@ -102,14 +102,14 @@ describe('the question for relations', () => {
 
   test('has no answer if systemctl fails or its output is cut', async () => {
     const failed = said({ exitCode: 1, stdout: '' });
-    const { link } = linkThat(failed);
-    expect(await ask({ ...link, runLine: async () => failed })).toBeUndefined();
-    expect(await ask(linkThat(said({ truncated: true })).link)).toBeUndefined();
+    const { connection } = linkThat(failed);
+    expect(await ask({ ...connection, runLine: async () => failed })).toBeUndefined();
+    expect(await ask(linkThat(said({ truncated: true })).connection)).toBeUndefined();
   });
 
   test('is not sent for an empty list of units', async () => {
-    const { link, sent } = linkThat(said({}));
-    expect(await ask(link, [])).toEqual([]);
+    const { connection, sent } = linkThat(said({}));
+    expect(await ask(connection, [])).toEqual([]);
     expect(sent).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pairsIn, parseFields, raw, repeated, spanMs } from '../../../../src/observe/systemd/properties.ts';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 
 const directory = new URL('../../../fixtures/systemd/', import.meta.url);
 /** The recorded answer of systemd 252. */

@@ -2,8 +2,8 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Plan } from '../../../../src/model/action.ts';
+import { shutdownCollector } from '../../../../src/observe/host/shutdown.ts';
 import { nodeCollectors } from '../../../../src/observe/poll/node-collector.ts';
-import { shutdownCollector } from '../../../../src/observe/systemd/shutdown.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { IDLE_NODE, inventoryOf, topology } from '../../act/world.ts';
 
@@ -94,7 +94,7 @@ it.runIf(existsSync(BOOT_ID))(
   async () => {
     const bootId = readFileSync(BOOT_ID, 'utf8').trim();
     const isOwn = async (inode: number) =>
-      (await read({ bootId, files: `/proc/self/ns/pid,4,${inode}` }))?.isOwnHost;
+      (await read({ bootId, files: `/proc/self/ns/pid,4,${inode}` }))?.isConsoleHost;
     expect(await isOwn(statSync('/proc/self/ns/pid').ino)).toBe(true);
     expect(await isOwn(1)).toBe(false);
   },
@@ -107,11 +107,11 @@ it('replaces the last answer while ssh is down', async () => {
     runLine: async () => ({ ok: false }),
   };
   const config = { topology, inventory: inventoryOf(1), ssh: { sudo: false } };
-  const [node] = nodeCollectors(config, () => link as never, { also: [], clock: systemClock });
+  const [node] = nodeCollectors(config, () => link as never, { optInCollectors: [], clock: systemClock });
   const collector = node?.collectors.find(({ name }) => name === 'shutdown');
-  expect(await collector?.ask(new AbortController().signal, { plans })).toEqual({
+  expect(await collector?.collect(new AbortController().signal, { plans })).toEqual({
     kind: 'shutdown',
     node: 'node01',
-    answer: { isOwnHost: false },
+    response: { isConsoleHost: false },
   });
 });

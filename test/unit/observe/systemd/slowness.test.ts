@@ -4,17 +4,17 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Suspicion } from '../../../../src/diagnose/signals/waits.ts';
 import {
+  limitsBetween,
+  parseCgroupFiles,
+  parseProcessGroups,
+} from '../../../../src/observe/processes/limits.ts';
+import {
   type Measurement,
   measureFlows,
   measureLookups,
   parseConnections,
-} from '../../../../src/observe/systemd/connections.ts';
-import { addReading, newFlowHistory } from '../../../../src/observe/systemd/flow-history.ts';
-import {
-  limitsBetween,
-  parseCgroupFiles,
-  parseProcessGroups,
-} from '../../../../src/observe/systemd/limits.ts';
+} from '../../../../src/observe/sockets/connections.ts';
+import { addReading, newFlowHistory } from '../../../../src/observe/sockets/flow-history.ts';
 
 const measure = (lines: readonly string[]) =>
   measureFlows(parseConnections(lines, new Set([80]), (host) => !host.startsWith('10.')));

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import {
   ANY_UNIT,
-  ASKED_VERBS,
+  PRECHECKED_VERBS,
   rightsCommand,
   rightsKey,
   sudoRemedy,
 } from '../../../../src/model/actions/permissions.ts';
-import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/rights.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import type { RunResult, SshConnection } from '../../../../src/observe/ssh/types.ts';
+import { parseRights, readSudoRights, rightsLine } from '../../../../src/observe/sudo/rights.ts';
 import { topology } from '../../act/world.ts';
 
 const UNITS = ['chainfire.service', 'iam.service'];
@@ -29,8 +29,8 @@ const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bi
     return { ok: true, exitCode: 0, stdout: `${stdout}${path}\n`, stderr, truncated: false, durationMs: 1 };
   };
   const run = async () => ({ ok: true, stdout: 'ops\n' });
-  const link = { node: 'node01', run, runLine } as unknown as Link;
-  const rights = () => askRights(shellOn(link), topology, UNITS);
+  const connection = { node: 'node01', run, runLine } as unknown as SshConnection;
+  const rights = () => readSudoRights(shellOn(connection), topology, UNITS);
   return { lines, rights, may: async () => (await rights())?.may };
 };
 
@@ -107,6 +107,6 @@ describe('the check of sudo rights', () => {
   it('returns nothing if sudo is broken, but ignores its warning about an unknown host name', async () => {
     expect(await node(() => false, 'sudo: unable to open /etc/sudoers: I/O error\n').may()).toBeUndefined();
     const unresolved = node(() => true, 'sudo: unable to resolve host node01: Name or service not known\n');
-    expect((await unresolved.may())?.size).toBe(ASKED_VERBS.length);
+    expect((await unresolved.may())?.size).toBe(PRECHECKED_VERBS.length);
   });
 });

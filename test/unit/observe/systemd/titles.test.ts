@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { titlesCollector } from '../../../../src/observe/systemd/titles.ts';
+import { titlesCollector } from '../../../../src/observe/processes/titles.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
@@ -17,7 +17,7 @@ const listing = (name: string): string =>
 
 const AFTER_FIRST_READING = judged(
   seen(worldOf(1, undefined, topology), [
-    { kind: 'titles', node: 'node01', answer: [{ unit: 'other.service' }] },
+    { kind: 'titles', node: 'node01', response: [{ unit: 'other.service' }] },
   ]),
 );
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { parseParts } from '../../../../src/observe/systemd/parts.ts';
-import { memoryFoldersIn } from '../../../../src/observe/systemd/shutdown.ts';
-import { CONTENTS_PARTS, parseContents } from '../../../../src/observe/systemd/unit-contents.ts';
+import { parseParts } from '../../../../src/observe/collect/parts.ts';
+import { memoryFoldersIn } from '../../../../src/observe/host/shutdown.ts';
+import { CONTENTS_PARTS, parseContents } from '../../../../src/observe/processes/unit-contents.ts';
 import { unit } from '../../diagnose/world.ts';
 
 /** From Debian 12, twelve seconds after a web page has launched a worker. */

@@ -186,7 +186,7 @@ describe('unit signals', () => {
     expect(signals.take(properties('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
     expect(signals.take(job('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
     expect(signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'failed']]]))).toBe(true);
-    expect(signals.drain(5, () => undefined)).toEqual({ observations: [], moved: new Set() });
+    expect(signals.drain(5, () => undefined)).toEqual({ observations: [], changedUnits: new Set() });
   });
 
   it('tell the failure of a unit that is not watched', () => {
@@ -202,8 +202,8 @@ describe('unit signals', () => {
     const signals = new UnitSignals('node02', units);
     signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'deactivating']]]));
     signals.take(job('JobNew', 9, 'iam.service'));
-    const { moved, observations } = signals.drain(5, running);
-    expect([...moved]).toEqual(['chainfire.service']);
+    const { changedUnits, observations } = signals.drain(5, running);
+    expect([...changedUnits]).toEqual(['chainfire.service']);
     expect(observations).toContainEqual({
       ...{ kind: 'unit', node: 'node02', atMs: 5 },
       unit: { ...running('iam.service'), job: 9 },

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseRecords } from '../../../../src/logs/journal-record.ts';
-import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { shellOn } from '../../../../src/observe/systemd/shell.ts';
-import { parseStarts, readSudoLog } from '../../../../src/observe/systemd/sudo-log.ts';
+import { shellOn } from '../../../../src/observe/collect/shell.ts';
+import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
+import { parseStarts, readSudoLog } from '../../../../src/observe/sudo/sudo-log.ts';
 
 const stdout = readFileSync(new URL('../../../fixtures/systemd/starts-journal.out', import.meta.url), 'utf8');
 const counts = (starts: ReadonlyMap<string, readonly number[]>) =>
@@ -27,7 +27,7 @@ it('gives the times by our clock', () => {
 });
 
 it('knows nothing where the journal cannot be read', async () => {
-  const link = {
+  const connection = {
     node: 'node02',
     state: () => ({ state: 'up' }),
     run: async () => ({
@@ -37,6 +37,6 @@ it('knows nothing where the journal cannot be read', async () => {
       stderr: 'No journal files were opened',
       truncated: false,
     }),
-  } as unknown as Link;
-  expect(await readSudoLog(shellOn(link), { withinMs: 300_000, sudo: true })).toBeUndefined();
+  } as unknown as SshConnection;
+  expect(await readSudoLog(shellOn(connection), { withinMs: 300_000, sudo: true })).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { createUsageMeter } from '../../../../src/observe/systemd/usage.ts';
 
 const MIB = 1024 ** 2;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { unitNotes } from '../../../../src/model/load-faults.ts';
 import { unitSet } from '../../../../src/model/topology/service-units.ts';
-import { parseJournalLine, unitAtGlance } from '../../../../src/observe/systemd/journal-line.ts';
+import { parseJournalLine, unitOfRawLine } from '../../../../src/observe/journal/journal-line.ts';
 import { parseUserUnits } from '../../../../src/observe/systemd/user-units.ts';
 
 const said = readFileSync(
@@ -61,7 +61,7 @@ describe('the log of a unit of the account', () => {
     ],
   ])('has the lines of %s', (_, fields, from) => {
     const text = line(fields);
-    expect(unitAtGlance(text, watched)).toBe('user/sync.service');
+    expect(unitOfRawLine(text, watched)).toBe('user/sync.service');
     expect(parseJournalLine(text, watched)?.line).toMatchObject({ unit: 'user/sync.service', from });
   });
 

@@ -45,7 +45,7 @@ test('a kill costs a vote', () => {
   const { store, press } = consoleWith(() => ({}));
   press('l', 'j', ...palette('kill'));
   expect(askedPlan(store)).toMatchObject({
-    typed: 'chainfire',
+    confirmationText: 'chainfire',
     quorum: [{ now: 3, during: 2 }, { during: 2 }],
   });
 });

@@ -18,9 +18,9 @@ const opened = (situation: Situation, keys: readonly string[] = [], mode = {}) =
 };
 const type = (store: AppStore, text: string): void => press(store, [...text]);
 const words = ({ getState }: AppStore): readonly string[] =>
-  paletteHits(getState()).map(({ item }) => item.words);
+  paletteHits(getState()).map(({ item }) => item.text);
 const entry = (store: AppStore, name: string) =>
-  paletteHits(store.getState()).find(({ item }) => item.words === name)?.item;
+  paletteHits(store.getState()).find(({ item }) => item.text === name)?.item;
 const isOpen = (store: AppStore): boolean => store.getState().ui.palette !== undefined;
 
 /** The keys that select chainfire on node02. */
@@ -163,7 +163,7 @@ describe('the command palette', () => {
       press(store, ['ctrl-u']);
     }
     expect(effects).toEqual([]);
-    expect(store.getState().ui).toMatchObject({ dialog: undefined, away: false });
+    expect(store.getState().ui).toMatchObject({ dialog: undefined, isTerminalHandedOver: false });
   });
 
   it.each([
@@ -224,7 +224,7 @@ describe('the command palette', () => {
     press(store, ['ctrl-u']);
     type(store, 'pause');
     press(store, ['enter']);
-    expect(store.getState().held).toBeDefined();
+    expect(store.getState().pausedData).toBeDefined();
   });
 
   it('says so when nothing is found', () => {

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
-import { awaitedQuiet, planOf } from '../../../../src/state/dialog.ts';
+import { pendingQuietWait, planOf } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import type { AppEvent } from '../../../../src/state/events.ts';
 import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
@@ -48,7 +48,7 @@ type Input =
   | { readonly kind: 'chunk'; readonly chords: readonly Chord[] }
   | { readonly kind: 'pasted'; readonly text: string }
   /** Types the text that the dialog asks for, if it asks for one. */
-  | { readonly kind: 'answer' }
+  | { readonly kind: 'response' }
   | { readonly kind: 'event'; readonly event: AppEvent };
 const events = fc.constantFrom<AppEvent>(
   { kind: 'tick', nowMs: 2_000_000_000_000 },
@@ -70,7 +70,7 @@ const input: fc.Arbitrary<Input> = fc.oneof(
     weight: 4,
     arbitrary: chord.map((one): Input => ({ kind: 'chunk', chords: [one] })),
   },
-  { weight: 2, arbitrary: fc.constant<Input>({ kind: 'answer' }) },
+  { weight: 2, arbitrary: fc.constant<Input>({ kind: 'response' }) },
   {
     weight: 1,
     arbitrary: fc
@@ -87,8 +87,8 @@ const deed: fc.Arbitrary<readonly Input[]> = fc
   .tuple(
     fc.constantFrom(chunk('esc', 'esc', '1', 'g', 'l', 'l'), chunk('2', 'l', 'l'), chunk('N'), chunk(' ')),
     fc.constantFrom('r', 'x', 's', 'R', 'u', 'c', 'S', 'enter').map((verb) => chunk(verb)),
-    fc.constant<Input>({ kind: 'answer' }),
-    fc.constant<Input>({ kind: 'answer' }),
+    fc.constant<Input>({ kind: 'response' }),
+    fc.constant<Input>({ kind: 'response' }),
     fc.constant<Input>({ kind: 'event', event: { kind: 'quiet' } }),
     fc.constantFrom('ctrl-y', 'ctrl-y', 'y', 'enter').map((yes) => chunk(yes)),
   )
@@ -115,7 +115,7 @@ const consoleOf = (from: Situation, mode: Partial<Mode>) => {
   let state: AppState = { ...first, mode: { ...first.mode, keys: KEYS, ...mode } };
   const done: Done[] = [];
   let asked: Dialog | undefined;
-  let by: Input = { kind: 'answer' };
+  let by: Input = { kind: 'response' };
   const answer = (effect: Effect): void => {
     const { topology, inventory, cluster, facts, options } = state;
     const known = { topology, inventory, cluster, facts, options, sudo: true };
@@ -137,7 +137,7 @@ const consoleOf = (from: Situation, mode: Partial<Mode>) => {
     const { dialog } = state.ui;
     if (dialog === undefined) return;
     const isReason = dialog.why?.given === false;
-    const typed = isReason ? 'a reason' : planOf(dialog)?.typed;
+    const typed = isReason ? 'a reason' : planOf(dialog)?.confirmationText;
     if (typed !== undefined) paste(target, typed);
     if (isReason) press(target, ['enter']);
   };
@@ -146,7 +146,7 @@ const consoleOf = (from: Situation, mode: Partial<Mode>) => {
     by = one;
     if (one.kind === 'chunk') press(target, one.chords);
     else if (one.kind === 'pasted') paste(target, one.text);
-    else if (one.kind === 'answer') answered();
+    else if (one.kind === 'response') answered();
     else dispatch(one.event);
   };
   return { give, done, target };
@@ -197,7 +197,7 @@ const typed = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-const ACTING: readonly Effect['kind'][] = ['run-plan', 'steer-rollout', 'shell'];
+const ACTING: readonly Effect['kind'][] = ['run-plan', 'control-rollout', 'shell'];
 
 describe('any keys, in any order', () => {
   it('plan and run nothing in read-only mode', () => {
@@ -226,7 +226,8 @@ describe('any keys, in any order', () => {
             if (asked?.kind !== 'confirm') throw new Error('nothing was asked');
             expect(effect.plan).toBe(asked.plan);
             expect(effect.plan.refusals).toEqual([]);
-            if (asked.plan.typed !== undefined) expect(closed).toMatchObject({ typed: asked.plan.typed });
+            if (asked.plan.confirmationText !== undefined)
+              expect(closed).toMatchObject({ typed: asked.plan.confirmationText });
           } else continue;
           // Only Ctrl-Y as a single key confirms, and no text contains it.
           expect(by).toEqual({ kind: 'chunk', chords: ['ctrl-y'] });
@@ -275,9 +276,9 @@ describe('any keys, in any order', () => {
       id: '1',
       plan,
       state: 'paused',
-      asked: 'pause',
+      pendingRequest: 'pause',
       startedAtMs: 0,
-      words: '',
+      message: '',
       steps: [],
     } as const;
     let asked = 0;
@@ -299,13 +300,13 @@ describe('any keys, in any order', () => {
               keys.filter((key) => typeof key === 'string'),
             );
             if (target.getState().ui.dialog !== undefined) asked += 1;
-            if (gapMs >= (awaitedQuiet(target.getState())?.ms ?? 0)) target.dispatch({ kind: 'quiet' });
+            if (gapMs >= (pendingQuietWait(target.getState())?.ms ?? 0)) target.dispatch({ kind: 'quiet' });
           }
         }
         // Pausing a rollout needs no confirmation and sends nothing to a node.
         const sent = done.filter(
           ({ effect }) =>
-            ACTING.includes(effect.kind) && !(effect.kind === 'steer-rollout' && effect.how === 'pause'),
+            ACTING.includes(effect.kind) && !(effect.kind === 'control-rollout' && effect.how === 'pause'),
         );
         expect(sent).toEqual([]);
       }),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { rolloutOfOne } from '../../../../src/model/actions/rollouts.ts';
-import { isAnswerable } from '../../../../src/state/dialog.ts';
+import { canConfirm } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
@@ -33,7 +33,7 @@ describe('resolve', () => {
     press(store, ['l', 'l', 'r']);
     const plan = askedPlan(store);
     press(store, ['esc']);
-    const action = { id: '1', plan, phase: 'running', startedAtMs: 0, words: 'runs' } as const;
+    const action = { id: '1', plan, phase: 'running', startedAtMs: 0, message: 'runs' } as const;
     store.dispatch({ kind: 'action', action });
     expect(resolve(store.getState(), 'q')).toMatchObject({
       kind: 'refused',
@@ -95,7 +95,7 @@ describe('the confirmation', () => {
 
   it('does not blame the operator for an early yes while the nodes are being checked', () => {
     const { dialog } = asked('healthy').store.getState().ui;
-    expect(isAnswerable({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
+    expect(canConfirm({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
       'still being checked',
     );
   });

@@ -1,16 +1,16 @@
 /** Tests the wording and the formats of a report. The values behind it are tested with the history of an incident. */
 
 import { describe, expect, it } from 'vitest';
-import { type Incident, withActs } from '../../../../src/history/incident/incident.ts';
+import { type Incident, withOperatorActions } from '../../../../src/history/incident/incident.ts';
 import { PALETTES } from '../../../../src/hooks/screen/palettes.ts';
-import type { JournalEvent } from '../../../../src/logs/model.ts';
+import type { JournalEvent } from '../../../../src/logs/log-types.ts';
 import type { TimeZone } from '../../../../src/model/text/time-zone.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
 import { at, HEALTHY, incidentOf, QUORUM, refusing, restart } from '../../history/incident/story.ts';
 
 const changes = [{ kind: 'file', path: '/etc/chainfire.toml', atMs: at(10) }] as const;
-const outage = withActs(
+const outage = withOperatorActions(
   incidentOf(
     HEALTHY,
     refusing(20, 'novanet@node01'),
@@ -155,7 +155,7 @@ describe('an incident report', () => {
   it('names the rollout that preceded the fault, and does not count its steps as a response', () => {
     const rollout = restart('chainfire on 2 nodes', 38, { targets: QUORUM });
     const steps = QUORUM.map((target, index) => restart(target, 38 + 8 * index, { partOf: rollout.id }));
-    const text = textOf(withActs(outage, [rollout, ...steps]));
+    const text = textOf(withOperatorActions(outage, [rollout, ...steps]));
     expect(text.match(/(?<=just before: ).*/gu)).toEqual(['restart chainfire on 2 nodes, by mara.']);
     expect(text).toContain('| First known action | none |');
   });
@@ -184,7 +184,7 @@ describe('an incident report', () => {
       reason: '',
       isFromJournal: true,
       change,
-      told: change,
+      description: change,
     });
     const events = [
       event('iam', 1, 'started'),

@@ -1,0 +1,52 @@
+/** Plans an action again while its confirmation is open, so that the confirmation always shows the present plan. */
+import { isDeepStrictEqual } from 'node:util';
+import type { CancelTimer, Clock } from '../lib/clock.ts';
+import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
+import { planOf } from '../state/dialog.ts';
+import type { AppState } from '../state/state.ts';
+import type { AppStore } from '../state/store.ts';
+
+/** The shortest pause between two plans, ms. */
+const MIN_PAUSE_MS = 250;
+/** The pause is at least this many times as long as planning took, which limits its share of the CPU. */
+const PAUSE_FACTOR = 10;
+
+const planInDialog = ({ ui: { dialog } }: AppState): RolloutPlan | undefined => dialog && planOf(dialog);
+
+/** Watches the store until the returned function is called. */
+export const replanWhileConfirming = (
+  store: AppStore,
+  plan: (request: PlanRequest) => RolloutPlan,
+  clock: Pick<Clock, 'after' | 'activeMs'>,
+): (() => void) => {
+  let cancelTimer: CancelTimer | undefined;
+  let notBeforeMs = 0;
+  const replan = (): void => {
+    cancelTimer = undefined;
+    const displayedPlan = planInDialog(store.getState());
+    if (displayedPlan === undefined) return;
+    const startedMs = clock.activeMs();
+    const { verb, customCommand, targets, name, batch } = displayedPlan;
+    const freshPlan = plan(verb === 'fix' ? { verb } : { verb, customCommand, targets, name, batch });
+    const endedMs = clock.activeMs();
+    notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));
+    if (!isDeepStrictEqual(freshPlan, displayedPlan))
+      store.dispatch({ kind: 'replanned', of: displayedPlan, plan: freshPlan });
+  };
+  const unsubscribe = store.subscribe((state, before) => {
+    if (planInDialog(state) === undefined) return;
+    if (before.ui.dialog?.awaitsNodes && !state.ui.dialog?.awaitsNodes) {
+      // The responses of the nodes must be in the plan before it can be confirmed, or they would count as a change.
+      cancelTimer?.();
+      cancelTimer = clock.after(0, replan);
+      return;
+    }
+    const haveInputsChanged =
+      state.cluster !== before.cluster || state.facts !== before.facts || state.rollouts !== before.rollouts;
+    if (haveInputsChanged) cancelTimer ??= clock.after(Math.max(0, notBeforeMs - clock.activeMs()), replan);
+  });
+  return () => {
+    unsubscribe();
+    cancelTimer?.();
+  };
+};

@@ -1,0 +1,150 @@
+/**
+ * Formats the output of an action command: the plan, a line per change and the end, as text or as one JSON object per
+ * line. Pure.
+ */
+
+import { rolloutTitle } from '../../act/plan/rollout-text.ts';
+import { utcOffsetMinutes } from '../../lib/clock.ts';
+import type { Action, ActionOutcome, ActionPhase, ActionTarget } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import type { Verb } from '../../model/actions/verbs.ts';
+import { pick } from '../../model/collections.ts';
+import type { PlannedStep, RolloutPlan } from '../../model/rollout.ts';
+import { formatClock, formatElapsed } from '../../model/text/durations.ts';
+import { jsonLine, printedLine } from '../print.ts';
+
+/**
+ * How the command ended: the action's outcome, or why no action ran. `incomplete`: only some of several targets are
+ * done; `could-run`: a dry run without objections; `unconfirmed`: the action was not confirmed; `unseen`: there was too
+ * little data for a plan; `stopped`: a signal came before anything ran.
+ */
+export type ActionCommandOutcome =
+  ActionOutcome | 'incomplete' | 'could-run' | 'unconfirmed' | 'read-only' | 'unseen' | 'stopped';
+
+export type ActionCommandResult = {
+  readonly outcome: ActionCommandOutcome;
+  readonly message: string;
+  readonly exitCode: number;
+  /** Time since the action began; absent if no action began. */
+  readonly afterMs?: number;
+  /** How each target ended, in the order in which they ended. */
+  readonly actions: readonly Action[];
+};
+
+/** One line of the plan. Of several lines of the same kind only the first has a label. */
+type PlanEntry = { readonly label: string; readonly text: string };
+
+export type ActionWriter = {
+  /** `entries` are the human-readable lines of the plan. The JSON writer ignores them. */
+  readonly plan: (plan: RolloutPlan, entries: readonly PlanEntry[], atMs: number) => string;
+  readonly change: (action: Action, atMs: number) => string;
+  /** Formats a line that says which condition a rollout waits for before it continues. */
+  readonly waits: (message: string, atMs: number) => string;
+  readonly end: (end: ActionCommandResult, atMs: number) => string;
+};
+
+export type ActionWriterOptions = {
+  readonly verb: Verb;
+  /** The verb on the command line. `verb` differs from it if another verb suits the targets better. */
+  readonly requestedVerb: Verb;
+  /** "chainfire@node02", "chainfire on 3 nodes". */
+  readonly title: string;
+  readonly targets: readonly ActionTarget[];
+  readonly ascii: boolean;
+};
+
+const LABEL_WIDTH = 'also restarts'.length;
+const PHASE_WIDTH = 'not-healthy'.length;
+
+const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome => outcome ?? phase;
+
+/** A line is printed whenever this key changes. While watching, the key omits the text, which may hold a countdown. */
+export const changeKey = (action: Action): string =>
+  `${actionState(action)} ${(action.phase === 'watching' ? action.stage : undefined) ?? action.message}`;
+
+/** Lines for people: `09:41:07  chainfire@node02  watching     checking that it stays healthy`. */
+export const textWriter = (options: ActionWriterOptions): ActionWriter => {
+  const { verb, title, targets, ascii } = options;
+  const width = Math.max(...targets.map((target) => targetName(target).length));
+  const line = (text: string): string => printedLine(text, ascii);
+  const row = (atMs: number, target: string, phase: string, detail: string): string => {
+    const time = formatClock(atMs, utcOffsetMinutes(atMs));
+    return line(`${time}  ${target.padEnd(width)}  ${phase.padEnd(PHASE_WIDTH)}  ${detail}`);
+  };
+  return {
+    plan: (plan, entries) =>
+      [
+        line(rolloutTitle(plan)),
+        ...entries.map(({ label, text }) => `  ${label.padEnd(LABEL_WIDTH)}  ${line(text)}`),
+      ].join(''),
+    change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.message),
+    waits: (message, atMs) => row(atMs, '-', 'waiting', message),
+    end: ({ outcome, message, afterMs }) => {
+      const elapsedText = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
+      return line(`${outcome}${elapsedText}: ${verb} ${title}: ${message}`);
+    },
+  };
+};
+
+const actionJson = ({ id, plan, outcome, message, startedAtMs, endedAtMs, runs }: Action) => ({
+  id,
+  target: targetName(plan.target),
+  node: plan.target.node,
+  outcome,
+  message,
+  tookMs: endedAtMs === undefined ? undefined : endedAtMs - startedAtMs,
+  runs: runs === undefined ? undefined : Object.fromEntries(runs),
+});
+
+const stepJson = ({ plan: { target, risk, ...plan }, role }: PlannedStep) => ({
+  target: targetName(target),
+  role,
+  ...plan,
+  danger: risk,
+});
+
+const planJson = (plan: RolloutPlan) => ({
+  ...pick(
+    plan,
+    'batch',
+    'gated',
+    'why',
+    'quorum',
+    'users',
+    'gateMs',
+    'expectedMs',
+    'refusals',
+    'confirmationText',
+  ),
+  danger: plan.risk,
+  targets: plan.targets.map(targetName),
+  steps: plan.steps.map(stepJson),
+  leftOut: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
+});
+
+/** Lines for programs, as described in docs/scripts.md. */
+export const jsonWriter = ({ verb, requestedVerb, title: about }: ActionWriterOptions): ActionWriter => {
+  const line = (kind: 'plan' | 'change' | 'end', atMs: number, fields: object): string =>
+    jsonLine(atMs, { kind, verb, ...fields });
+  return {
+    plan: (plan, _entries, atMs) => line('plan', atMs, { about, asked: requestedVerb, ...planJson(plan) }),
+    change: (action, atMs) =>
+      line('change', atMs, {
+        target: targetName(action.plan.target),
+        node: action.plan.target.node,
+        id: action.id,
+        state: actionState(action),
+        message: action.message,
+      }),
+    waits: (message, atMs) => line('change', atMs, { state: 'waiting', message }),
+    end: ({ outcome, message, exitCode, afterMs, actions }, atMs) =>
+      line('end', atMs, {
+        about,
+        outcome,
+        exitCode,
+        message,
+        afterMs: afterMs === undefined ? undefined : Math.round(afterMs),
+        actions: actions.map(actionJson),
+      }),
+  };
+};

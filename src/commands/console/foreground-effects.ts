@@ -1,0 +1,80 @@
+/** Handles the effects that give the console's terminal to another program: the shell, ssh or the pager. */
+
+import { tmpdir } from 'node:os';
+import type { ChildEnd } from '../../act/run/shell.ts';
+import type { App } from '../../app/app.ts';
+import type { Screen } from '../../app/terminal/render.tsx';
+import { canLogInAgain } from '../../model/lookup.ts';
+import type { EffectHandlers } from '../../state/effects.ts';
+import type { Notice } from '../../state/state.ts';
+import type { StateStore } from '../../state/store.ts';
+import type { CommandContext } from '../command.ts';
+import { showInPager } from './pager.ts';
+import type { ForegroundRunner } from './run-in-foreground.ts';
+
+/**
+ * Runs `work`, gives the keyboard back to the console, and shows the notice that `work` returns. `work` calls `onEnd`
+ * when its program has ended, before the screen is redrawn. If it never does, the end counts as sudden, which
+ * means that the operator may still be typing for that program.
+ */
+const withTerminalHandedOver = async (
+  store: StateStore,
+  work: (onEnd: (end?: ChildEnd) => void) => Promise<Pick<Notice, 'text' | 'tone'> | undefined>,
+): Promise<void> => {
+  let hasReturned = false;
+  const notice = await work((end) => {
+    // ssh exits with 255 when it fails itself.
+    const isSudden = end !== undefined && (end.kind !== 'exited' || end.code === 255);
+    store.dispatch({ kind: 'returned', isSudden });
+    hasReturned = true;
+  });
+  if (!hasReturned) store.dispatch({ kind: 'returned', isSudden: true });
+  if (notice !== undefined) store.dispatch({ kind: 'notice', text: notice.text, tone: notice.tone });
+};
+
+/** `screenStore` is the displayed store, which may show a recording. Only `app.store` may act on the nodes. */
+export const foregroundEffectHandlers = (
+  app: App,
+  screenStore: StateStore,
+  screen: Screen,
+  foregroundRunner: ForegroundRunner,
+  { env, stderr, stopped }: CommandContext,
+): EffectHandlers<'suspend' | 'page' | 'shell' | 'log-in'> => ({
+  suspend: () =>
+    withTerminalHandedOver(screenStore, async (onEnd) => {
+      // `suspend` rejects only when the screen is already closing, so no notice is needed.
+      const wasStopped = await screen.suspend(onEnd).catch(() => true);
+      return wasStopped
+        ? undefined
+        : { text: 'cannot suspend: no shell could resume the console', tone: 'refused' };
+    }),
+  page: (page) =>
+    withTerminalHandedOver(screenStore, async (onEnd) => {
+      const problem = await showInPager(page, {
+        foregroundRunner,
+        pager: env.PAGER,
+        runtimeDir: tmpdir(),
+        onEnd,
+      });
+      return problem === undefined ? undefined : { text: problem, tone: 'bad' };
+    }),
+  shell: ({ node, reason }) =>
+    withTerminalHandedOver(app.store, (onEnd) =>
+      app.shells.open(node, (argv, introLine) => foregroundRunner.run(argv, { introLine, onEnd }), reason),
+    ),
+  // The prompt of ssh may time out while a code is being typed, so this end always counts as sudden.
+  'log-in': () =>
+    withTerminalHandedOver(app.store, async () => {
+      const { connections } = app;
+      const onLine = (line: string): void => void stderr.write(`plasmatop: ${line}\n`);
+      await foregroundRunner.withTerminal(async () => connections?.logIn({ onLine, signal: stopped }));
+      const [refusalText] = [...(connections?.states() ?? [])].flatMap(([node, connection]) =>
+        connection.state === 'failed' && canLogInAgain(connection)
+          ? [`no login to ${node}: ${connection.failure.detail}`]
+          : [],
+      );
+      return refusalText
+        ? { text: refusalText, tone: 'bad' }
+        : { text: 'no login is refused now', tone: 'good' };
+    }),
+});

@@ -1,0 +1,160 @@
+/**
+ * Detects the causes that systemd reports about an instance: its unit cannot be loaded, has failed, was skipped, is
+ * stopped or is still starting. Each has the steps that would start the unit again.
+ */
+
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { Finding, Subject } from '../../model/finding.ts';
+import { instanceSubject, serviceSubject } from '../../model/finding.ts';
+import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
+import { instancesAmong, subjectUnit } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import {
+  exitedOnSignal,
+  isFailing,
+  isIdle,
+  isInactive,
+  skippedBy,
+  wasKilled,
+} from '../../model/unit-state.ts';
+import { readFailureLog } from '../signals/log-errors.ts';
+import { obstacleOn } from '../steps/obstacles.ts';
+import type { Proposal } from '../steps/proposal.ts';
+import { actionStep, manualStepOn, READ_LOG } from '../steps/proposal.ts';
+import { rerunFailed, unmetConditionStep } from '../steps/rerun.ts';
+import type { Detector } from './detector.ts';
+import { instanceDetector } from './detector.ts';
+
+/** The unit of an instance that is down, or the first of several units if that one is down. */
+const downUnit = ({ verdict, reason, unit }: InstanceState): UnitFacts | undefined =>
+  reason?.kind !== 'stopping' && (verdict === 'down' || reason?.kind === 'units') ? unit : undefined;
+
+/** The step that starts a stopped service or its trigger unit; undefined if systemd would skip that start. */
+const startSingleUnit = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined => {
+  if (subject.kind === 'service' || unmetConditionStep(cause, cluster, subject) !== undefined)
+    return undefined;
+  const unit = subjectUnit(cluster, subject);
+  const [trigger] = unit?.triggers ?? [];
+  if (trigger !== undefined)
+    return manualStepOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
+  const restart = actionStep(cause, cluster, 'restart', subject);
+  const skipReason = unit && skippedBy(unit);
+  return restart && skipReason
+    ? {
+        ...restart,
+        why: `its ${SKIP_SETTING[skipReason]} was not met; systemd checks it again at each start`,
+      }
+    : restart;
+};
+
+const repairUnitFile = (cause: Finding, cluster: Cluster): readonly Proposal[] =>
+  instancesAmong(cluster, cause.subjects).flatMap((instance) => {
+    const { unit } = instance;
+    const subject = instanceSubject(instance);
+    // Somebody may have fixed the file already, while systemd still has the old one.
+    const reload = unit?.needsReload && actionStep(cause, cluster, 'daemon-reload', subject);
+    if (reload) return { ...reload, why: 'its unit file has changed on disk' };
+    const remedy = (unit && loadFault(unit)?.remedy) ?? 'fix it';
+    return manualStepOn(cause, cluster, subject, `unit of ${targetPhrase(subject)}: ${remedy}`);
+  });
+
+const startingInstance = instanceDetector({
+  kind: 'starting',
+  title: 'Dependency still starting',
+  condition: 'A service fails while an instance that it needs is starting, or a quorum is forming.',
+  isTransient: true,
+  isStarting: true,
+  isGroupFault: true,
+  matches: ({ verdict }) => verdict === 'starting',
+});
+
+const STILL_STARTING = { verdict: 'starting', priority: 'starting' } as const;
+
+export const UNIT_DETECTORS: readonly Detector[] = [
+  instanceDetector({
+    kind: 'late',
+    title: 'Start is late',
+    condition: 'An instance has been starting for more than twice its usual time.',
+    isTransient: true,
+    matches: ({ verdict }) =>
+      verdict === 'late' && {
+        verdict,
+        priority: 'starting',
+        reason: undefined,
+        why: 'more than twice its usual start time',
+        advice: ({ instances }) => `${READ_LOG} ${instances}`,
+      },
+    inspect: readFailureLog,
+  }),
+  {
+    // Another service fails because an instance is still starting or a quorum is forming. The only step is to wait.
+    ...startingInstance,
+    detect: (cluster) => [
+      ...startingInstance
+        .detect(cluster, [])
+        .map((detection) => ({ ...detection, ...STILL_STARTING, reason: undefined, why: 'still starting' })),
+      ...[...cluster.services.values()]
+        .filter(({ quorum }) => quorum?.status === 'forming')
+        .map(({ name, reason }) => ({ subjects: [serviceSubject(name)], reason, ...STILL_STARTING })),
+    ],
+  },
+  instanceDetector({
+    kind: 'no-unit',
+    title: 'Unit cannot be loaded',
+    condition: 'A unit is down, and its file is missing, masked or invalid.',
+    matches: (instance) => {
+      const unit = downUnit(instance);
+      return unit && loadFault(unit) !== undefined;
+    },
+    steps: repairUnitFile,
+  }),
+  instanceDetector({
+    kind: 'failed',
+    title: 'Unit failed',
+    condition: 'systemd reports that a unit has failed or keeps crashing.',
+    hasUnitsDown: true,
+    matches: (instance) => {
+      const unit = downUnit(instance);
+      const { reason } = instance;
+      // A timer's job that runs again counts as failed until it succeeds.
+      const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
+      if (unit === undefined || exitedOnSignal('SIGTERM', unit)) return false;
+      if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
+      return wasKilled(unit) ? { variant: 'killed' } : true;
+    },
+    inspect: readFailureLog,
+    steps: rerunFailed,
+  }),
+  instanceDetector({
+    kind: 'skipped',
+    title: 'Start skipped',
+    condition: 'A unit is down because one of its conditions or assertions was not met.',
+    hasUnitsDown: true,
+    matches: (instance) => {
+      const unit = downUnit(instance);
+      return unit && skippedBy(unit) !== undefined;
+    },
+    steps: (cause, cluster) =>
+      cause.subjects.flatMap((subject) => unmetConditionStep(cause, cluster, subject) ?? []),
+    start: startSingleUnit,
+  }),
+  instanceDetector({
+    kind: 'stopped',
+    title: 'Unit stopped',
+    condition: 'A unit that should run is inactive or stopping, and has not failed.',
+    hasUnitsDown: true,
+    needsOnlyStart: true,
+    isDeliberate: true,
+    matches: (instance, { facts }) => {
+      const { node, unit, reason } = instance;
+      if (unit === undefined) return false;
+      const isStopped = downUnit(instance) && (isIdle(unit) || exitedOnSignal('SIGTERM', unit));
+      if (reason?.kind !== 'stopping' && !isStopped) return false;
+      // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
+      const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;
+      return obstacle === undefined || { variant: 'dropped', obstacle };
+    },
+    start: startSingleUnit,
+  }),
+];

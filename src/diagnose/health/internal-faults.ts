@@ -1,0 +1,86 @@
+/**
+ * Evaluates an instance (one service on one node) by what happens inside its running unit: a fault that its process
+ * titles show, or a program or container of the unit that does not work. Its checks may pass all the same. Pure.
+ */
+import type { ClusterFacts } from '../../model/cluster.ts';
+import { pick } from '../../model/collections.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { InternalFault, Program, TitleReading } from '../../model/unit-internals.ts';
+import { isUp } from '../../model/unit-state.ts';
+import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
+
+const PROBLEM_TEXTS: Readonly<Partial<Record<Program['state'], string>>> = {
+  failed: 'has failed and is not restarted',
+  crashing: 'keeps restarting',
+  unhealthy: 'fails its health check',
+};
+
+/** "program mailer", "container web". */
+export const programLabel = ({ name, container }: Program): string =>
+  `${container === undefined ? 'program' : 'container'} ${name}`;
+
+/** Describes the first failing one of the programs or containers that a unit supervises; undefined if none fails. */
+export const programsFault = (programs: readonly Program[]): InternalFault | undefined => {
+  const [first, ...otherFailing] = programs
+    .filter(({ state }) => state in PROBLEM_TEXTS)
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+  if (first === undefined) return undefined;
+  const { state, end, sinceMs } = first;
+  const moreText = otherFailing.length === 0 ? '' : `, and ${otherFailing.length} more fail`;
+  return {
+    kind: state,
+    means: `${programLabel(first)} ${PROBLEM_TEXTS[state]}${end && state !== 'unhealthy' ? ` (${end})` : ''}${moreText}`,
+    impact: `The work of ${programLabel(first)} ${state === 'failed' ? 'is not done' : 'may fail'}.`,
+    remedy: `read the output of ${programLabel(first)}, and restart it once it is repaired`,
+    sinceMs,
+  };
+};
+
+/** Numbers PostgreSQL's WAL segments. Their names skip from …000000FF to …100000000, so six digits are dropped. */
+const segmentNumber = (name = ''): bigint | undefined =>
+  /^[\dA-F]{24}$/u.test(name)
+    ? BigInt(`0x${name.slice(0, 16)}${name.slice(16).replace(/^0{6}/u, '')}`)
+    : undefined;
+
+/** Whether a replica waits for the segment that a primary has just archived, or for the next one. */
+const keepsUpWithArchive = ({ awaitedSegment }: TitleReading, { titles }: ClusterFacts): boolean => {
+  const awaited = segmentNumber(awaitedSegment);
+  if (awaited === undefined) return false;
+  return [...titles.values()].flat().some(({ writtenSegment }) => {
+    const archived = segmentNumber(writtenSegment);
+    return archived === awaited || archived === awaited - 1n;
+  });
+};
+
+/** The replication roles and faults inside a node's units. A program's fault applies to any run of its unit. */
+export const innerReadingsOn = (facts: ClusterFacts, node: NodeName): readonly TitleReading[] => [
+  ...(facts.titles.get(node) ?? []).map((reading) =>
+    keepsUpWithArchive(reading, facts) ? pick(reading, 'unit', 'invocation', 'role') : reading,
+  ),
+  ...[...Map.groupBy(facts.programs.get(node) ?? [], ({ unit }) => unit)].flatMap(([unit, programs]) => {
+    const fault = programsFault(programs);
+    return unit && fault ? { unit, fault } : [];
+  }),
+];
+
+/** The replication role and the fault that were read inside the unit's current run; either may be undefined. */
+export const innerReadingOf = ({ nodeContext }: InstanceInput, unit: UnitFacts | undefined) => {
+  const unitReadings = (isUp(unit) && nodeContext.reachable ? nodeContext.innerReadings : []).filter(
+    (reading) => reading.unit === unit?.unit && (reading.invocation ?? unit.invocation) === unit.invocation,
+  );
+  return { role: unitReadings[0]?.role, fault: unitReadings.find(({ fault }) => fault)?.fault };
+};
+
+/** Makes a healthy instance degraded by a fault inside its unit. That fault also explains more than a failing check. */
+export const withInnerFault = (
+  baseVerdict: InstanceVerdict,
+  fault: InternalFault | undefined,
+): InstanceVerdict => {
+  const { verdict, mayBeSymptom } = baseVerdict;
+  const failsChecks = mayBeSymptom && (verdict === 'degraded' || verdict === 'down');
+  if (fault === undefined || !(verdict === 'ok' || failsChecks)) return baseVerdict;
+  const reason = { kind: 'inside', fault } as const;
+  // The fault may be a symptom, because a worker also crashes when its database is down.
+  return { ...baseVerdict, verdict: failsChecks ? verdict : 'degraded', reason, mayBeSymptom: true };
+};

@@ -1,0 +1,273 @@
+/**
+ * Decides when a stopped instance (one service on one node) is no fault. A placed service is not started at boot,
+ * because a cluster manager such as Pacemaker or an operator chooses its node; its other instances are standbys. It has
+ * a fault if it runs nowhere, or on too many nodes. A retired instance was removed or disabled on purpose. Pure.
+ */
+
+import { localTimeAt } from '../../facts/node-clock.ts';
+import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import { managerOn, runsManager } from '../../model/cluster-managers.ts';
+import type { ManagedPlacement } from '../../model/cluster-schema.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { unitOn } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
+import { dependentsOf, isSystemOrJob } from '../../model/topology/graph.ts';
+import { hasSeveralUnits } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
+import {
+  hasFailed,
+  isDisabled,
+  isDownForGood,
+  isIdle,
+  isMissing,
+  isStopping,
+  isUp,
+  unitIn,
+} from '../../model/unit-state.ts';
+import { reasonCell } from '../reasons/text.ts';
+import { isNotServing } from './check-verdict.ts';
+import type { EvaluatedInstance } from './evaluate-instance.ts';
+import type { EvaluationInput } from './evaluation-input.ts';
+import { earlierRuns, ranUntilShutdown } from './last-runs.ts';
+
+/** Nodes are polled at different moments, so a service that moves may seem to run twice for this long, ms. */
+const OVERLAP_MS = 5000;
+/** Copies that start within this time of each other, as in a deployment, are meant to run side by side, ms. */
+const DEPLOYMENT_MS = 60_000;
+
+/** The unit is disabled, and neither a trigger nor another unit starts it. */
+export const isNotStartedAtBoot = (
+  { relations, units }: ClusterFacts,
+  node: NodeName,
+  unit: UnitFacts,
+): boolean =>
+  isDisabled(unit) &&
+  unit.triggers === undefined &&
+  !relations
+    .get(node)
+    ?.some(
+      (other) =>
+        [...other.requires, ...other.wants, ...other.bindsTo].includes(unit.unit) &&
+        !isDisabled(unitIn(units.get(node), other.unit) ?? {}),
+    );
+
+/** The service's unit on one node. */
+type Copy = Pick<InstanceState, 'node'> & { readonly unit: UnitFacts };
+
+const startedAt = (facts: ClusterFacts, { node, unit }: Copy): number =>
+  (unit.activeEnterMs && localTimeAt(facts.clocks.get(node) ?? [], unit.activeEnterMs)) ?? -Infinity;
+
+/** True if each copy was still running `OVERLAP_MS` after the last one started, which rules out a move. */
+const runConcurrently = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
+  const lastMs = Math.max(...copies.map((copy) => startedAt(facts, copy)));
+  return copies.every(
+    ({ node, unit }) => isUp(unit) && (facts.units.get(node)?.atMs ?? 0) > lastMs + OVERLAP_MS,
+  );
+};
+
+/** The cluster manager has started this copy, and still watches it. */
+const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
+  manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
+
+/**
+ * The nodes that ran the service side by side before it was first evaluated as placed, unless a manager chooses them.
+ */
+const earlierCopies = (
+  input: EvaluationInput,
+  service: Service,
+  instances: readonly EvaluatedInstance[],
+): readonly NodeName[] => {
+  const earlierNodes = new Set(earlierRuns(input, service).map(({ node }) => node));
+  const nodes = instances.flatMap(({ node }) => (earlierNodes.has(node) ? node : []));
+  return nodes.length > 1 && instances.every(({ unit }) => unit?.manager === undefined) ? nodes : [];
+};
+
+const supportsPlacement = (service: Service): boolean =>
+  !service.quorum && !isSystemOrJob(service) && !hasSeveralUnits(service);
+
+/** Even an old snapshot is valid here: neither the manager's drop-in file nor the unit's enablement changes often. */
+const installedCopies = (
+  facts: ClusterFacts,
+  service: Service,
+  instances: readonly EvaluatedInstance[],
+): readonly Copy[] =>
+  instances.flatMap(({ node }): Copy[] => {
+    const unit = unitOn({ facts }, node, service.unit);
+    return unit === undefined || isMissing(unit) ? [] : [{ node, unit }];
+  });
+
+const runningCopies = (instances: readonly EvaluatedInstance[]): readonly Copy[] =>
+  instances.flatMap(({ node, unit, unreachable }): Copy[] =>
+    unit === undefined || unreachable || isDownForGood(unit) || isStopping(unit) ? [] : [{ node, unit }],
+  );
+
+/** True if the copy has run for longer than a deployment takes, while another one was left stopped. */
+const hasLongRunAlone = (
+  { facts, nowMs }: EvaluationInput,
+  copy: Copy,
+  installed: readonly Copy[],
+  manager: ManagedPlacement['manager'],
+): boolean => {
+  // If the service were meant to run on several nodes, the manager would have started it wherever the manager runs.
+  const isLeftStopped = ({ node, unit }: Copy): boolean =>
+    isDownForGood(unit) && (manager === undefined || runsManager(facts.units.get(node), manager) === true);
+  return installed.some(isLeftStopped) && nowMs - startedAt(facts, copy) > DEPLOYMENT_MS;
+};
+
+type ObservedCopies = {
+  readonly installed: readonly Copy[];
+  readonly running: readonly Copy[];
+  readonly manager: ManagedPlacement['manager'];
+};
+
+/** Follows a move or an added copy. The loss of a copy does not change where the service belongs. */
+const updatePlacement = (
+  input: EvaluationInput,
+  placement: ManagedPlacement,
+  { installed, running, manager }: ObservedCopies,
+): ManagedPlacement => {
+  const { facts } = input;
+  const { nodes: previousNodes, isSingle } = placement;
+  const nodes = running.map(({ node }) => node);
+  const [first, ...otherCopies] = running;
+  if (first === undefined || running.length < previousNodes.length) return placement;
+  if (otherCopies.length === 0) {
+    const hasMoved = previousNodes.length === 1 && previousNodes[0] !== first.node;
+    return {
+      ...placement,
+      nodes,
+      isSingle: isSingle || hasMoved || hasLongRunAlone(input, first, installed, manager),
+    };
+  }
+  if (running.length === previousNodes.length) return { ...placement, nodes };
+  if (!runConcurrently(facts, running)) return placement;
+  const hasUnmanagedCopy = manager !== undefined && !running.every((copy) => isControlled(facts, copy));
+  return isSingle || hasUnmanagedCopy ? { ...placement, copies: nodes } : { ...placement, nodes };
+};
+
+/**
+ * The nodes on which a placed service belongs now; undefined for a service that is started at boot. `isSingle` is set
+ * once the service is known to run on one node only, and `copies` while it runs on too many.
+ */
+export const placedOf = (
+  input: EvaluationInput,
+  service: Service,
+  instances: readonly EvaluatedInstance[],
+): ManagedPlacement | undefined => {
+  const { facts, previous } = input;
+  const previousPlacement = previous?.services.get(service.name)?.placed;
+  const mayBePlaced = instances.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
+  if (!mayBePlaced && previousPlacement === undefined) return undefined;
+  if (!supportsPlacement(service)) return undefined;
+  const installed = installedCopies(facts, service, instances);
+  const running = runningCopies(instances);
+  const namedManager = installed.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
+  const manager = namedManager ?? (running.length === 0 ? previousPlacement?.manager : undefined);
+  const isNeverStartedAtBoot =
+    installed.length > 0 && installed.every(({ node, unit }) => isNotStartedAtBoot(facts, node, unit));
+  // A service that is being retired node by node does not become a placed one when a single copy is left.
+  const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
+  if (manager === undefined && (!isNeverStartedAtBoot || isRetiring)) return undefined;
+
+  const { nodes: previousNodes = earlierCopies(input, service, instances), isSingle = false } =
+    previousPlacement ?? {};
+  const placement: ManagedPlacement = {
+    manager: manager ?? previousPlacement?.manager,
+    nodes: previousNodes,
+    isSingle,
+  };
+  return updatePlacement(input, placement, { installed, running, manager });
+};
+
+const withVerdict = (
+  instance: EvaluatedInstance,
+  verdict: EvaluatedInstance['verdict'],
+  reason: Reason,
+): EvaluatedInstance => ({
+  ...instance,
+  verdict,
+  reason,
+  label: reasonCell(reason),
+  mayBeSymptom: false,
+});
+
+/** Marks the stopped instances of a placed service as standbys or as down, and surplus copies as duplicates. */
+export const withPlacement = (
+  facts: ClusterFacts,
+  { manager, nodes, copies = [] }: ManagedPlacement,
+  instances: readonly EvaluatedInstance[],
+): readonly EvaluatedInstance[] => {
+  const isDown = ({ unit, unreachable }: EvaluatedInstance): boolean =>
+    unit !== undefined && !unreachable && isDownForGood(unit);
+  const runningCount = instances.filter(
+    (instance) => instance.unit !== undefined && !instance.unreachable && !isDown(instance),
+  ).length;
+  const failed = instances.filter(({ unit }) => hasFailed(unit));
+  // If the service runs nowhere, blame the nodes where it has failed, else those where it ran last. It may run on a
+  // node not yet polled.
+  const [blamed = instances] = [
+    runningCount === 0 ? failed : [],
+    instances.filter(({ node }) => nodes.includes(node)),
+    instances.filter(({ unit }) => unit === undefined),
+    instances.filter(({ unit }) => !isMissing(unit)),
+  ].filter(({ length }) => length > 0);
+  const isComplete = runningCount >= Math.max(1, nodes.length);
+  return instances.map((instance) => {
+    if (copies.includes(instance.node))
+      return withVerdict(instance, 'degraded', { kind: 'duplicate', nodes: copies });
+    if (!isDown(instance)) return instance;
+    if (isComplete || !blamed.includes(instance))
+      return { ...withVerdict(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
+    if (runningCount > 0 || instance.reason?.kind !== 'stopped') return instance;
+    const placingManager = manager ?? managerOn(facts.units.get(instance.node));
+    return placingManager === undefined
+      ? instance
+      : withVerdict(instance, 'down', { kind: 'stopped', how: 'unplaced', manager: placingManager });
+  });
+};
+
+/**
+ * Marks the members that were removed, or stopped and disabled, as healthy, unless a dependent fails without them. This
+ * applies only to a discovered topology: a topology file or a cluster manager says that they should run. `allInstances`
+ * holds the instances of all services.
+ */
+export const withRetired = (
+  input: EvaluationInput,
+  service: Service,
+  placed: ManagedPlacement | undefined,
+  members: readonly EvaluatedInstance[],
+  allInstances: readonly EvaluatedInstance[],
+): readonly EvaluatedInstance[] => {
+  const { topology, facts } = input;
+  if (!topology.isDiscovered || placed?.manager || placed?.isSingle) return members;
+  const retirementOf = ({ node, verdict, wasNeverEnabled }: EvaluatedInstance) => {
+    const unit = verdict === 'ok' ? undefined : unitOn({ facts }, node, service.unit);
+    if (unit === undefined || !isDownForGood(unit)) return undefined;
+    if (isMissing(unit)) return 'removed';
+    if (ranUntilShutdown(input, service, node)) return undefined;
+    if (wasNeverEnabled && service.checks.length > 0) return undefined;
+    const isManaged = placed !== undefined && managerOn(facts.units.get(node)) !== undefined;
+    return isIdle(unit) && isNotStartedAtBoot(facts, node, unit) && !isManaged
+      ? 'stopped and disabled'
+      : undefined;
+  };
+  const remaining = members.filter((one) => retirementOf(one) === undefined);
+  if (remaining.length === members.length) return members;
+  // A retired member still counts towards the quorum until the others report that their group has shrunk.
+  const isVoting = service.quorum !== undefined && service.quorum.votes === undefined;
+  if (isVoting && remaining.some(({ clusterSize }) => clusterSize !== remaining.length)) return members;
+  const callers = dependentsOf(topology, service.name).map((one) => one.service);
+  const failingCallers = allInstances.filter(
+    (instance) => callers.includes(instance.service) && isUp(instance.unit) && isNotServing(instance),
+  );
+  return members.map((member) => {
+    const retirement = retirementOf(member);
+    if (
+      retirement === undefined ||
+      failingCallers.some(({ node }) => remaining.length === 0 || node === member.node)
+    )
+      return member;
+    return { ...withVerdict(member, 'ok', { kind: 'retired', how: retirement }), checks: [], stale: false };
+  });
+};

@@ -1,0 +1,194 @@
+/** Classifies a unit as a service, a boot step, a part of the operating system, or a job. Pure. */
+
+import { baseName, knownSoftware } from '../config/topology/known-software.ts';
+import { isSystemTarget } from '../model/propagation.ts';
+import { transitiveClosure } from '../model/topology/graph.ts';
+import { isUserUnit } from '../model/topology/service-units.ts';
+import {
+  hasBrokenFile,
+  hasFailed,
+  isDisabled,
+  isEnabled,
+  isGenerated,
+  isInactive,
+  isLoaded,
+  isRunning,
+  isStatic,
+} from '../model/unit-state.ts';
+import type { FoundUnit } from './found-unit.ts';
+
+/**
+ * The daemons and timer jobs of the operating system, without instance. Only the name distinguishes them from other
+ * packages, and it must match in full: `apt-cacher-ng` and `cloud-sql-proxy` are services.
+ */
+const OS_UNIT_NAMES = new Set(
+  `init user user-runtime-dir getty serial-getty console-getty container-getty emergency rescue rc-local nix-daemon
+  dbus dbus-broker dbus-daemon polkit ssh sshd cron crond anacron atd rsyslog syslog auditd nscd accounts-daemon
+  sssd-autofs sssd-ifp sssd-kcm sssd-nss sssd-pac sssd-pam sssd-ssh sssd-sudo
+  NetworkManager NetworkManager-dispatcher networking networkd-dispatcher ifup dhclient dhcpcd wpa_supplicant resolvconf
+  nftables iptables firewalld ufw avahi-daemon cups cups-browsed bluetooth ModemManager
+  rpcbind rpc-gssd rpc-statd rpc-statd-notify rpc-svcgssd nfs-blkmap nfs-idmapd nfs-mountd nfs-ganesha-lock
+  cloud-init-hotplugd cloud-init-main amazon-ssm-agent waagent qemu-guest-agent vmtoolsd open-vm-tools
+  google-guest-agent google-guest-agent-manager google-guest-compat-manager google-osconfig-agent google-oslogin-cache
+  smartd smartmontools mdadm mdadm-last-resort lvm2-lvmetad lvm2-lvmpolld multipathd iscsi iscsid iscsiuio udisks2
+  irqbalance tuned thermald acpid upower fwupd fwupd-refresh plymouth-start snapd snapd.snap-repair packagekit
+  unattended-upgrades apt-daily apt-daily-upgrade apt-listchanges apt-show-versions dpkg-db-backup man-db logrotate
+  fstrim e2scrub_all e2scrub_reap`.split(/\s+/u),
+);
+
+/** Recognises systemd's own units by their programs, as each release adds some. `systemd-exporter` is not one. */
+const isPartOfSystemd = ({ unit, type, program }: FoundUnit): boolean =>
+  unit.startsWith('systemd-') && (type === 'oneshot' || program === '' || program.startsWith('systemd-'));
+
+const ADMIN_UNIT_FOLDER = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
+const PODMAN_UNIT_FOLDER = '/etc/containers/systemd/';
+
+/** Returns true if the unit file or Podman description is in a folder for administrators, or it is a user unit. */
+export const isInAdminFolder = ({ file, source, unit }: FoundUnit): boolean =>
+  ADMIN_UNIT_FOLDER.test(file) || source.startsWith(PODMAN_UNIT_FOLDER) || isUserUnit(unit);
+
+/** Returns true if an administrator wrote the unit. The location does not prove that on NixOS or for `systemd-*`. */
+export const isWrittenByAdmin = (unit: FoundUnit): boolean =>
+  isInAdminFolder(unit) && unit.areAllInEtc !== true && !unit.unit.startsWith('systemd-');
+
+const isKnownSoftware = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
+
+const isOsUnit = (unit: FoundUnit): boolean =>
+  (OS_UNIT_NAMES.has(baseName(unit.unit)) || isPartOfSystemd(unit)) &&
+  !isWrittenByAdmin(unit) &&
+  !isKnownSoftware(unit);
+
+/** Returns true if the unit starts at boot and is meant to keep running. */
+export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
+  type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || isGenerated({ unitFile }));
+
+/** The unit's type shows that it is a server, whose work is never done. */
+const isServer = (unit: FoundUnit): boolean =>
+  isEnabled(unit)
+    ? /^(?:notify|forking)/u.test(unit.type ?? '')
+    : unit.source.startsWith('/etc/init.d/') && isKnownSoftware(unit);
+
+/** A unit that only graphical.target wants does not count, because a server does not boot into a desktop. */
+const startsAtBoot = (unit: FoundUnit): boolean =>
+  isEnabled(unit) && (unit.isUnwanted !== true || isWrittenByAdmin(unit) || isKnownSoftware(unit));
+
+const BOOT_TARGET = 'multi-user.target';
+
+const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
+
+/** Dependencies are not followed through the units of the operating system, whose helpers are no services. */
+const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<FoundUnit> => {
+  const isRoot = (unit: FoundUnit): boolean =>
+    unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
+  const pulledInBy = (unit: FoundUnit): readonly FoundUnit[] =>
+    isOsUnit(unit) || isSystemTarget(unit.unit) || unit.isSkipped
+      ? []
+      : [...unit.requires, ...unit.wants].flatMap((name) => byName.get(name) ?? []);
+  return new Set(transitiveClosure([...byName.values()].filter(isRoot), pulledInBy));
+};
+
+/** Returns the services among a node's units, each with what the other units show about how it is started. */
+export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[] => {
+  const byName = new Map(units.map((unit) => [unit.unit, unit]));
+  const pulledIn = pulledInAtBoot(byName);
+  // systemd also loads a disabled socket and its service, if any other unit merely mentions them.
+  const isUnused = (socket: FoundUnit | undefined): boolean =>
+    socket !== undefined &&
+    isDisabled(socket) &&
+    isInactive(socket) &&
+    !socket.hasRun &&
+    !pulledIn.has(socket);
+  const requirementsOf = ({ requires }: FoundUnit) => requires.flatMap((name) => byName.get(name) ?? []);
+  const wasCancelled = (unit: FoundUnit): boolean =>
+    pulledIn.has(unit) &&
+    !unit.wasRequested &&
+    transitiveClosure([unit], requirementsOf).some((one) => hasFailed(one) && !one.hasRun);
+  return units.filter(isService).map((unit) => ({
+    ...unit,
+    ...(wasCancelled(unit) && { wasRequested: true }),
+    triggers: unit.triggers.filter((name) => !isUnused(byName.get(name))),
+    ...(pulledIn.has(unit) && { isPulledIn: true }),
+  }));
+};
+
+/** Returns true if the unit is not enabled itself, but an enabled one starts it and it is meant to keep running. */
+export const isPulledInDaemon = (unit: FoundUnit): boolean =>
+  unit.isPulledIn === true && unit.type !== 'oneshot' && !isOsUnit(unit);
+
+/** The unit runs, or should: during an incident, a unit that is down belongs to the cluster, too. */
+const runsOrShouldRun = (unit: FoundUnit): boolean =>
+  !isInactive(unit) ||
+  unit.triggers.length > 0 ||
+  ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || isPulledInDaemon(unit) || unit.hasRun));
+
+/** systemd starts such a unit for each connection to a socket with `Accept=yes`. */
+const isPerConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
+
+/** The unit has a unit file, or had one when it started. */
+const hasUnitFile = (unit: FoundUnit): boolean =>
+  isService(unit) &&
+  (isLoaded(unit) || hasBrokenFile(unit) || unit.runsWithoutFile === true) &&
+  !unit.isTransient &&
+  !isPerConnection(unit);
+
+/** The unit has a unit file, and its conditions say that it has work here. */
+const isInstalled = (unit: FoundUnit): boolean => hasUnitFile(unit) && !unit.isSkipped;
+
+/** Returns true if the unit has stopped although it requires no service whose stop could have propagated to it. */
+const wasStoppedByHand = (unit: FoundUnit): boolean =>
+  unit.hasRun && isInactive(unit) && !unit.requires.some((name) => name.endsWith('.service'));
+
+/** A one-shot unit that stands for something that keeps running, such as containers, or for a group of units. */
+const isWrapper = (unit: FoundUnit): boolean =>
+  unit.remains &&
+  (unit.hasSomethingToStop === true ||
+    wasStoppedByHand(unit) ||
+    unit.program === 'true' ||
+    knownSoftware(unit.unit)?.isNew === true);
+
+/**
+ * Returns true for a one-shot unit that the boot runs to set something up. A skipped one counts too, because its
+ * condition usually says that an earlier boot has done its work.
+ */
+export const mayBeBootStep = (unit: FoundUnit): boolean =>
+  unit.type === 'oneshot' &&
+  unit.triggers.length === 0 &&
+  (unit.isPulledIn === true || (unit.remains && !unit.isUnwanted)) &&
+  hasUnitFile(unit) &&
+  !isWrapper(unit) &&
+  !isUserUnit(unit.unit) &&
+  !isOsUnit(unit);
+
+/** A one-shot unit has health to watch only if a trigger repeats it, or if it represents a process that it started. */
+const isWatchable = (unit: FoundUnit): boolean =>
+  unit.type !== 'oneshot' ||
+  unit.triggers.length > 0 ||
+  (unit.remains &&
+    !mayBeBootStep(unit) &&
+    (isWrittenByAdmin(unit) || knownSoftware(unit.unit)?.isNew === true));
+
+/** True if the unit may be a service of the cluster. */
+export const isServiceCandidate = (unit: FoundUnit): boolean =>
+  isInstalled(unit) && isWatchable(unit) && !isOsUnit(unit) && runsOrShouldRun(unit);
+
+/**
+ * Returns true for a daemon of the operating system. One that has never run is excluded, because another may have
+ * replaced it. The daemons that systemd itself needs are not enabled, but socket-activated.
+ */
+export const isSystemDaemon = (unit: FoundUnit): boolean => {
+  if (!isInstalled(unit) || !isOsUnit(unit) || unit.unit.includes('getty')) return false;
+  if (isDaemon(unit)) return !isInactive(unit) || (unit.hasRun && !unit.isDone);
+  return isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket'));
+};
+
+/** Returns true if no target, trigger or other unit starts the unit. Without a port or a manager, it is a job. */
+export const isStartedManually = (unit: FoundUnit): boolean =>
+  isServiceCandidate(unit) &&
+  isWrittenByAdmin(unit) &&
+  isStatic(unit) &&
+  !!unit.isUnwanted &&
+  unit.triggers.length === 0;
+
+/** True if the unit deserves a row even if it is no service. */
+export const isNotable = (unit: FoundUnit): boolean =>
+  isSystemDaemon(unit) || (isInstalled(unit) && hasFailed(unit)) || isStartedManually(unit);

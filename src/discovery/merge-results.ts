@@ -1,0 +1,148 @@
+/**
+ * Merges later readings of a node's units and sockets into the earlier ones, called its findings. A unit that is down
+ * still belongs to the cluster, so nothing is removed, except a port that another one has replaced. Pure.
+ */
+
+import { isUserUnit } from '../model/topology/service-units.ts';
+import { hasFailed, isRunning } from '../model/unit-state.ts';
+import { isNotable, isServiceCandidate, mayBeBootStep } from './classify-units.ts';
+import type { FoundUnit } from './found-unit.ts';
+import { createAddressIndex, type NodeFindings } from './node-findings.ts';
+import { type ConnectionEnds, type Listener, openPortEntry, unitStateEntry } from './node-queries.ts';
+import { withRelationsOf } from './steps.ts';
+
+/** Replaces the listeners of each unit that has opened a new, stable port. Other units keep their old listeners. */
+const mergeListeners = (
+  oldListeners: readonly Listener[],
+  newListeners: readonly Listener[],
+  stableEntries: ReadonlySet<string>,
+): readonly Listener[] => {
+  const isKnown = ({ unit, port }: Listener): boolean =>
+    oldListeners.some((listener) => listener.unit === unit && listener.port === port);
+  const changedUnits = new Set(
+    newListeners
+      .filter((listener) => stableEntries.has(openPortEntry(listener.port)) && !isKnown(listener))
+      .map(({ unit }) => unit),
+  );
+  return [
+    ...oldListeners.filter(({ unit }) => !changedUnits.has(unit)),
+    ...newListeners.filter(({ unit }) => changedUnits.has(unit)),
+  ];
+};
+
+/** A unit that was seen running keeps that state. So does a failed job, to stay listed when it runs again. */
+const keepsEarlierState = (unit: FoundUnit | undefined): boolean =>
+  isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
+
+/** Once its failed requirement has been repaired, nothing shows any more that a unit was cancelled. */
+const withEarlierRequest = (unit: FoundUnit, oldUnit: FoundUnit | undefined): FoundUnit =>
+  oldUnit?.wasRequested ? { ...unit, wasRequested: true } : unit;
+
+/**
+ * Returns the findings that replace the earlier ones. After the boot, a new unit is left out because it may be a short
+ * job. `mergeNodeFindings` adds it if it lasts.
+ */
+export const replaceNodeFindings = (
+  oldFindings: NodeFindings,
+  newFindings: NodeFindings,
+  isDuringBoot: boolean,
+): NodeFindings => {
+  const oldUnits = new Map(oldFindings.units.map((unit) => [unit.unit, unit]));
+  const units = newFindings.units.filter(({ unit }) => isDuringBoot || oldUnits.has(unit));
+  return { ...newFindings, units: units.map((unit) => withEarlierRequest(unit, oldUnits.get(unit.unit))) };
+};
+
+const mergeUnits = (
+  oldFindings: NodeFindings,
+  newUnits: readonly FoundUnit[],
+  stableEntries: ReadonlySet<string>,
+): readonly FoundUnit[] => {
+  const units = new Map(oldFindings.units.map((unit) => [unit.unit, unit]));
+  for (const unit of newUnits) {
+    const isStable = isUserUnit(unit.unit) || stableEntries.has(unitStateEntry(unit));
+    // Logins and commands of `systemd-run` get a new unit each, and are no services.
+    const isWanted =
+      units.has(unit.unit) || isServiceCandidate(unit) || isNotable(unit) || mayBeBootStep(unit);
+    if (isStable && isWanted && !keepsEarlierState(units.get(unit.unit))) units.set(unit.unit, unit);
+    const storedUnit = units.get(unit.unit);
+    const { configuration } = unit;
+    // A running unit gains dependencies when systemd loads a unit that names it.
+    if (storedUnit)
+      units.set(unit.unit, {
+        ...withRelationsOf(storedUnit, [storedUnit, unit]),
+        ...(configuration && { configuration }),
+      });
+  }
+  return [...units.values()];
+};
+
+/** `stableEntries` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
+export const mergeNodeFindings = (
+  oldFindings: NodeFindings,
+  { units: newUnits, sockets: newSockets }: Pick<NodeFindings, 'units' | 'sockets'>,
+  stableEntries: ReadonlySet<string>,
+): NodeFindings => {
+  const merged = { ...oldFindings, units: mergeUnits(oldFindings, newUnits, stableEntries) };
+  const { sockets } = oldFindings;
+  if (newSockets === undefined) return merged;
+  if (sockets === undefined) return { ...merged, sockets: newSockets, hidesSockets: false };
+  const { listeners } = sockets;
+  return {
+    ...merged,
+    sockets: {
+      ...sockets,
+      addresses: newSockets.addresses,
+      addedAddresses: newSockets.addedAddresses,
+      // Connections from earlier answers still refer to the old addresses.
+      formerAddresses: [...new Set([...(sockets.formerAddresses ?? []), ...sockets.addresses])],
+      open: sockets.open.union(newSockets.open),
+      listeners: newSockets.listeners
+        ? mergeListeners(listeners ?? [], newSockets.listeners, stableEntries)
+        : listeners,
+    },
+  };
+};
+
+/** The owner of a closed connection is not known. */
+type SeenConnection = ConnectionEnds & { readonly unit?: string };
+
+const keyOf = ({ unit = '', local, peer }: SeenConnection): string =>
+  `${unit} ${local.host}:${local.port} ${peer.host}:${peer.port}`;
+
+/** Concatenates lists of connections without duplicates. */
+export const mergeConnections = <T extends SeenConnection>(
+  ...lists: readonly (readonly T[])[]
+): readonly T[] => [...new Map(lists.flat().map((one) => [keyOf(one), one])).values()];
+
+/** Drops the connections to hosts outside the cluster, such as a website's visitors, which show no dependency. */
+export const withoutExternalConnections = (nodes: readonly NodeFindings[]): readonly NodeFindings[] => {
+  const { nodeAt } = createAddressIndex(nodes);
+  return nodes.map((findings) => {
+    const { node, sockets } = findings;
+    if (sockets === undefined) return findings;
+    const isWithin = ({ peer }: ConnectionEnds): boolean => nodeAt(node, peer.host) !== undefined;
+    const connections = sockets.connections.filter(isWithin);
+    const closed = sockets.closed.filter(isWithin);
+    return { ...findings, sockets: { ...sockets, connections, closed } };
+  });
+};
+
+/** Returns two keys for the route of a connection, because it is not known which end chooses a new port each time. */
+const routeKeysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] => [
+  `${unit} ${local.host}:${local.port} ${peer.host}`,
+  `${unit} ${local.host} ${peer.host}:${peer.port}`,
+];
+
+/**
+ * Returns the routes of all connections seen so far. Further connections on them are not stored: the first counts have
+ * already shown the dependencies, and a console may stay open for months.
+ */
+export const connectionRouteKeys = (nodes: Iterable<NodeFindings>): ReadonlySet<string> =>
+  new Set(
+    [...nodes].flatMap(({ sockets }) =>
+      [...(sockets?.connections ?? []), ...(sockets?.closed ?? [])].flatMap(routeKeysOf),
+    ),
+  );
+
+export const isCounted = (routeKeys: ReadonlySet<string>, connection: SeenConnection): boolean =>
+  routeKeysOf(connection).some((key) => routeKeys.has(key));

@@ -1,0 +1,457 @@
+/**
+ * Collects what the services of a node write to their log files, and the requests that they log to the journal. Each
+ * run lists the files, reads their new bytes, and adds the requests to a history for each unit. Other lines are counted
+ * for the collector of log errors, and logs that cannot be read are reported as blind spots.
+ */
+
+import { arrivalOf, DELAY_MAX_MS } from '../../logs/access/arrival.ts';
+import type { RequestCount } from '../../logs/access/outcome.ts';
+import { createEchoFilter } from '../../logs/console-requests.ts';
+import { countLines, type ErrorTally, lastErrorMs } from '../../logs/error-tally.ts';
+import { fileEntries } from '../../logs/file-lines.ts';
+import {
+  addRequests,
+  INTERVAL_MS,
+  newRequestHistory,
+  type RequestHistory,
+  trafficOf,
+} from '../../logs/request-history.ts';
+import { pick } from '../../model/collections.ts';
+import type { AccessLogSetting } from '../../model/server-configuration.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { isUp, unitIn } from '../../model/unit-state.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import {
+  holdsOnlyErrors,
+  type LogQuality,
+  logBlindSpots,
+  qualitiesOf,
+  qualityAfter,
+  type RunningServer,
+} from './coverage.ts';
+import { findByContent, isRecentlyWritten, type UnitWithoutRequests } from './find-by-content.ts';
+import { type FoundLogs, type LogFinderCache, type LogOwners, listLogFiles, logOwners } from './finder.ts';
+import {
+  type FileRange,
+  type LogFile,
+  type Offsets,
+  offsetsAfter,
+  RANGE_BYTES,
+  rangesToRead,
+  readContents,
+  unrotatedPath,
+} from './follow.ts';
+import { configuredFormats, knownServer, runsApplications } from './log-formats.ts';
+import { fileNamesOfUnit } from './owner.ts';
+import type { Range, RangeContent } from './read-ranges.ts';
+
+/**
+ * Logs without a request or an error for this long count as idle, ms. It is also the polling interval for a journal
+ * without requests, for a node without log files, and for the configurations of servers.
+ */
+const IDLE_MS = 60_000;
+/** How far back the first reading of a unit's journal goes, in seconds. */
+const JOURNAL_PAST_S = 900;
+/** The share of a log's delay that remains after each reading in which its lines came sooner. */
+const DELAY_DECAY = 0.9;
+/** An application on one of these ports is a web server itself. */
+const WEB_PORTS = [80, 443];
+/** A journal range of more bytes than this has probably reached its limit, and left out some lines. */
+const FULL_RANGE_BYTES = 0.99 * RANGE_BYTES;
+/** A longer time between two readings means that polling was paused, ms. */
+const PAUSED_MS = 4 * INTERVAL_MS;
+
+/** Stands in for the entry in the list of known servers, for an application that serves users directly. */
+const GENERIC_SERVER = { remedy: 'switch on its access log', loggedBy: undefined };
+const TOO_SLOW = { why: 'the node did not read them in time', remedy: 'plasmatop retries automatically' };
+
+type State = LogFinderCache & {
+  offsets?: Offsets;
+  /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
+  readonly journalTimes: Map<UnitName, number>;
+  readonly histories: Map<UnitName, RequestHistory>;
+  /** By log: the `unrotatedPath` its files, or the name of a unit for its journal. */
+  readonly qualities: Map<string, LogQuality>;
+  /** Whether any log has had a request or an error within the last `IDLE_MS`. */
+  needsFullSpeed?: boolean;
+  /** When the logs were last read, monotonic ms. */
+  readAtMs?: number;
+  /** When files were last searched for missing requests, monotonic ms. */
+  searchedAtMs?: number;
+  /** The units that ran when `servers` was read, and that time in monotonic ms. */
+  serversRead?: { readonly running: string; readonly atMs: number };
+  /** Set while the node has no logs to read: its running units at that time, and the time in monotonic ms. */
+  idle?: { readonly units: string; readonly atMs: number };
+};
+
+type UnitRange = Range &
+  Pick<FileRange, 'age' | 'skipped'> & {
+    readonly unit: UnitName;
+    readonly file?: LogFile;
+    readonly settings: readonly AccessLogSetting[];
+  };
+type RangeResult = { readonly range: UnitRange; readonly content: RangeContent };
+
+const logKeyOf = ({ file, unit }: UnitRange): string => (file ? unrotatedPath(file.path) : unit);
+
+const runningServers = (
+  { topology }: CollectorRun,
+  { servers = new Map() }: State,
+): readonly RunningServer[] =>
+  [...servers].flatMap(([unit, { program, configuration }]): RunningServer | [] => {
+    const service = serviceByUnit(topology, unit);
+    const servesUsers =
+      runsApplications(program) && service?.checks.some(({ port }) => WEB_PORTS.includes(port));
+    const serverInfo =
+      knownServer([program, fileNamesOfUnit(unit)[1] ?? '']) ?? (servesUsers ? GENERIC_SERVER : undefined);
+    if (serverInfo === undefined) return [];
+    const loggers = [...servers].flatMap(([loggerUnit, server]) =>
+      server.program === serverInfo.loggedBy ? loggerUnit : [],
+    );
+    const title = service?.title ?? unit;
+    return { unit, title, serverInfo, configuration, writers: [unit, ...loggers] };
+  });
+
+const isDedicatedAccessLog = ({ settings, hasOtherLines }: LogFile): boolean =>
+  settings.length > 0 && !hasOtherLines;
+
+/** Whether the unit's requests are in a file. A file that syslog writes repeats the journal, so only one is read. */
+const isCoveredByFiles = (
+  unit: UnitName,
+  files: readonly LogFile[],
+  state: State,
+  logsToJournal: boolean,
+): boolean =>
+  files.some((file) => {
+    const hasRequests = (state.qualities.get(unrotatedPath(file.path))?.understood ?? 0) > 0;
+    return file.unit === unit && (isDedicatedAccessLog(file) ? !logsToJournal : hasRequests);
+  });
+
+/** The settings with which a unit logs to the journal or to syslog, and their formats. */
+const journalLogging = (unit: UnitName, { servers }: State) => {
+  const configuration = servers?.get(unit)?.configuration;
+  const settings =
+    configuration?.accessLogs.filter(({ destination }) => destination.kind === 'journal') ?? [];
+  const formatStrings = [...new Set(settings.flatMap(({ format }) => format ?? []))];
+  const formats = configuration
+    ? formatStrings.flatMap((format) => configuredFormats(configuration.syntax, format))
+    : [];
+  return { settings, formats };
+};
+
+/** The range of a unit's journal that is due. Undefined if it is read only now and then, or if files cover it. */
+const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State): UnitRange | undefined => {
+  const { settings, formats } = journalLogging(unit, state);
+  if (!/^\w[\w.@-]*$/u.test(unit) || isCoveredByFiles(unit, files, state, settings.length > 0)) {
+    state.qualities.delete(unit);
+    return undefined;
+  }
+  const lastReadSeconds = state.journalTimes.get(unit);
+  const until = nowMs / 1000;
+  const hasRequests = (state.qualities.get(unit)?.understood ?? 0) > 0;
+  if (!hasRequests && settings.length === 0 && until - (lastReadSeconds ?? 0) < IDLE_MS / 1000)
+    return undefined;
+  const range = {
+    unit,
+    source: unit,
+    from: lastReadSeconds ?? until - JOURNAL_PAST_S,
+    until,
+    bytes: RANGE_BYTES,
+  };
+  return {
+    ...range,
+    formats,
+    settings,
+    age: lastReadSeconds ? 'new' : 'latest',
+    isDated: true,
+    hidesText: true,
+    skipped: 0,
+  };
+};
+
+/** The units that may log requests to the journal, as HAProxy does on Debian. */
+const journalUnits = (
+  { proxies }: LogOwners,
+  servers: readonly RunningServer[],
+  run: CollectorRun,
+  state: State,
+) => {
+  const hasPort = (unit: UnitName): boolean => (serviceByUnit(run.topology, unit)?.checks.length ?? 0) > 0;
+  const applications = [...(state.servers ?? [])].flatMap(([unit, { program }]) =>
+    runsApplications(program) && hasPort(unit) ? unit : [],
+  );
+  return [...new Set([...proxies, ...servers.flatMap(({ writers }) => writers), ...applications])];
+};
+
+const updateQuality = ({ qualities }: State, { range, content }: RangeResult): void => {
+  const { unit, file, age, skipped } = range;
+  const { requests, text, textCount, bytes } = content;
+  const hasSkippedRequests = requests.length > 0 && (skipped > 0 || (!file && bytes > FULL_RANGE_BYTES));
+  const isSampled = age === 'new' && (hasSkippedRequests || textCount > text.length);
+  const isUndated =
+    age === 'latest' && requests.length > 0 && requests.every(({ loggedMs }) => loggedMs === 0);
+  const key = logKeyOf(range);
+  const previous = qualities.get(key);
+  // An old sample may have another format. It shows only whether the log holds successes.
+  if (age === 'past' && previous) {
+    qualities.set(key, { ...previous, hasSuccesses: previous.hasSuccesses || content.hasSuccesses });
+    return;
+  }
+  const relevantContent = age === 'past' ? { ...content, unknown: 0 } : content;
+  qualities.set(key, qualityAfter(previous, relevantContent, { unit, isSampled, isUndated }));
+};
+
+/** The times of a reading, ms: on the node's wall clock and on ours, and of the reading before on ours. */
+type ReadingTimes = { readonly nodeNowMs: number; readonly nowMs: number; readonly previousMs: number };
+
+/** The requests of a range with their times on our clock, and how late its lines are. */
+const datedRequests = ({ range, content }: RangeResult, times: ReadingTimes) => {
+  const { age, file, bytes, skipped, settings } = range;
+  const arrival = arrivalOf({ ...times, ...content, age, writtenMs: file?.writtenMs });
+  // The end of a file that grows too fast is a sample of all that was written, unless we have paused.
+  const weight = times.nowMs - times.previousMs > PAUSED_MS ? 1 : 1 + skipped / bytes;
+  const requests = content.requests.map((request) => ({
+    ...pick(request, 'path', 'outcome', 'othersServed', 'meanMs', 'histogram'),
+    count: request.count * weight,
+    atMs: arrival.atMsOf(request.loggedMs),
+  }));
+  const flushDelaysMs = settings.map(({ flushMs = 0 }) => (flushMs <= DELAY_MAX_MS ? flushMs : 0));
+  return { requests, delayMs: Math.max(arrival.delayMs, ...flushDelaysMs) };
+};
+
+const addToHistory = (
+  history: RequestHistory,
+  requests: readonly (RequestCount & { readonly atMs: number })[],
+) => {
+  // Requests within the same few seconds belong to one interval, even if they are from different files.
+  const intervals = Map.groupBy(requests, ({ atMs }) => Math.ceil(atMs / INTERVAL_MS));
+  for (const [, counts] of [...intervals].toSorted(([a], [b]) => a - b))
+    addRequests(history, Math.max(counts[0]?.atMs ?? 0, history.recent.at(-1)?.atMs ?? 0), counts);
+};
+
+/** Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures. */
+const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: RangeResult): boolean => {
+  const serverSettings = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
+  const quality = qualities.get(logKeyOf(range));
+  const isUnproven =
+    !quality?.hasSuccesses && content.requests.every(({ mayOmitSuccesses }) => mayOmitSuccesses);
+  return (
+    isUnproven ||
+    holdsOnlyErrors(range.settings, quality, {
+      settings: serverSettings,
+      qualities: qualitiesOf(range.unit, qualities),
+    })
+  );
+};
+
+/** Adds the requests of a reading to the histories of their units. */
+const countRequests = (state: State, results: readonly RangeResult[], times: ReadingTimes): void => {
+  const countableResults = results.filter(
+    (result) => result.content.requests.length > 0 && !mayHoldOnlyErrors(state, result),
+  );
+  for (const [unit, unitResults] of Map.groupBy(countableResults, ({ range }) => range.unit)) {
+    const datedResults = unitResults.map((result) => datedRequests(result, times));
+    const previousHistory = state.histories.get(unit);
+    // If our clock was set back, the history would stay in the future.
+    const history =
+      previousHistory && (previousHistory.recent.at(-1)?.atMs ?? 0) <= times.nowMs
+        ? previousHistory
+        : newRequestHistory();
+    history.delayMs = Math.max(
+      Math.floor(history.delayMs * DELAY_DECAY),
+      ...datedResults.map(({ delayMs }) => delayMs),
+    );
+    state.histories.set(unit, history);
+    addToHistory(
+      history,
+      datedResults.flatMap(({ requests }) => requests),
+    );
+  }
+};
+
+/** Adds the lines that are not requests to the tally of their log. The first reading supplies the tally's `past`. */
+const countTextLines = (
+  { fileTallies, snapshot }: CollectorRun,
+  { files, nowMs }: FoundLogs,
+  results: readonly RangeResult[],
+): void => {
+  for (const file of files.toReversed()) {
+    const log = unrotatedPath(file.path);
+    const fileResults = results.filter(({ range }) => range.file === file);
+    const lines = fileResults.map(({ content }) => fileEntries(file, content.text).map(({ line }) => line));
+    const [head = [], tail = []] = lines;
+    // Before its first line, a log was quiet since its last rotation, or else since the start of its unit.
+    const upMs = (snapshot?.monotonicMs ?? 0) - (unitIn(snapshot, file.unit)?.activeEnterMs ?? 0);
+    const fromMs = Math.min(file.path === log ? nowMs - upMs : file.writtenMs, head[0]?.atMs ?? nowMs);
+    const unread = tail[0] ? [{ fromMs: head.at(-1)?.atMs ?? fromMs, toMs: tail[0].atMs }] : [];
+    const tally: ErrorTally = fileTallies.get(log) ?? { errorGroups: new Map(), ordinaryGroups: new Map() };
+    const past = { fromMs: tally.past?.fromMs ?? fromMs, unread: [...(tally.past?.unread ?? []), ...unread] };
+    fileTallies.set(log, { ...tally, past });
+    countLines(tally, createEchoFilter()([...head, ...tail]));
+  }
+};
+
+/** A file that is no longer written may have been replaced by another log, which must then be searched for. */
+const forgetInactiveLogs = (
+  { qualities }: State,
+  { files, nowMs }: FoundLogs,
+  journals: readonly UnitName[],
+): void => {
+  const activeFiles = files.filter((file) => isRecentlyWritten(file, nowMs) || isDedicatedAccessLog(file));
+  const activeLogs = new Set([...journals, ...activeFiles.map(({ path }) => unrotatedPath(path))]);
+  for (const log of qualities.keys()) if (!activeLogs.has(log)) qualities.delete(log);
+};
+
+/**
+ * Reads the new parts of the files, and then the journals of the units whose requests are in no file. Resolves with
+ * undefined if the node does not answer.
+ */
+const readLogs = async (
+  run: CollectorRun,
+  state: State,
+  foundLogs: FoundLogs,
+  journals: readonly UnitName[],
+) => {
+  const fileRanges = rangesToRead(foundLogs.files, state.offsets).map((range): UnitRange => {
+    return { ...range, unit: range.file.unit, settings: range.file.settings };
+  });
+  const fileResults = await readContents(run.shell, fileRanges);
+  if (fileResults === undefined) return undefined;
+  for (const result of fileResults) updateQuality(state, result);
+  // The range at which the node ran out of time is skipped, so that it cannot block the others again.
+  const timedOutRange = fileRanges.find((range) => !fileResults.some((result) => result.range === range));
+  const attemptedRanges = fileRanges.filter(({ file }) => file !== timedOutRange?.file);
+  state.offsets = offsetsAfter(foundLogs.files, attemptedRanges, fileResults, state.offsets);
+  countTextLines(run, foundLogs, fileResults);
+  forgetInactiveLogs(state, foundLogs, journals);
+
+  const journalRanges = journals.flatMap((unit) => journalRange(unit, foundLogs, state) ?? []);
+  const journalResults = (await readContents(run.shell, journalRanges)) ?? [];
+  for (const result of journalResults) {
+    updateQuality(state, result);
+    state.journalTimes.set(result.range.unit, foundLogs.nowMs / 1000);
+  }
+  const results = [...fileResults, ...journalResults];
+  const unread = [...fileRanges, ...journalRanges].filter(
+    (range) => !results.some((result) => result.range === range),
+  );
+  return { results, unread };
+};
+
+/**
+ * The units of which no request has been found, although they may log some. Beside a web server whose requests are
+ * counted, an application is left out, because a file with requests is then more likely a copy of the server's.
+ */
+const unitsWithoutRequests = (
+  units: readonly UnitName[],
+  servers: readonly RunningServer[],
+  foundLogs: FoundLogs,
+  state: State,
+): readonly UnitWithoutRequests[] => {
+  const hasRequests = (unit: UnitName): boolean =>
+    qualitiesOf(unit, state.qualities).some(({ understood }) => understood > 0);
+  const hasNamedLog = (unit: UnitName): boolean =>
+    foundLogs.expectedLogs.some((log) => log.unit === unit && log.access);
+  const serversWithoutLog = servers.filter(
+    ({ unit, writers }) => !writers.some(hasRequests) && !hasNamedLog(unit),
+  );
+  const applications = servers.length === 0 ? units.filter((unit) => !hasRequests(unit)) : [];
+  return [...serversWithoutLog.map(({ unit }) => unit), ...applications].map((unit) => {
+    const { settings, formats } = journalLogging(unit, state);
+    return { unit, formats, logsOverUdp: settings.some(({ destination }) => 'isUdp' in destination) };
+  });
+};
+
+/** Lists and reads the logs. Resolves without `reading` if the node refuses, and with undefined if it does not answer. */
+const listAndRead = async (run: CollectorRun, state: State, owners: LogOwners) => {
+  const { shell, clock } = run;
+  const foundLogs = await listLogFiles(shell, owners, state);
+  if (!foundLogs?.nowMs) return foundLogs && { foundLogs, reading: undefined };
+  const aheadMs = foundLogs.nowMs - clock.now();
+  const servers = runningServers(run, state);
+  const units = journalUnits(owners, servers, run, state);
+  const reading = await readLogs(run, state, foundLogs, units);
+  return reading && { foundLogs, reading: { ...reading, aheadMs, servers, units } };
+};
+
+/** Like `listAndRead`. Now and then it also searches for missing access logs, and reads those that it finds at once. */
+const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
+  const firstPass = await listAndRead(run, state, owners);
+  const isDue = run.clock.monotonic() - (state.searchedAtMs ?? -Infinity) >= IDLE_MS;
+  if (firstPass?.reading === undefined || !isDue) return firstPass;
+  state.searchedAtMs = run.clock.monotonic();
+  const { units, servers, results } = firstPass.reading;
+  const discoveredPaths = await findByContent(
+    run.shell,
+    firstPass.foundLogs,
+    unitsWithoutRequests(units, servers, firstPass.foundLogs, state),
+  );
+  if (discoveredPaths.size === 0) return firstPass;
+  state.pathsByContent = new Map([...(state.pathsByContent ?? []), ...discoveredPaths]);
+  const secondPass = await listAndRead(run, state, owners);
+  if (secondPass?.reading === undefined) return firstPass;
+  return {
+    ...secondPass,
+    reading: { ...secondPass.reading, results: [...results, ...secondPass.reading.results] },
+  };
+};
+
+/** Lets `listLogFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
+const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: string): void => {
+  const isConfigured = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
+  const isOld = isConfigured && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
+  if (state.serversRead?.running === runningUnits && !isOld) return;
+  state.servers = undefined;
+  state.serversRead = { running: runningUnits, atMs: clock.monotonic() };
+};
+
+const isBusy = ({ fileTallies, clock }: CollectorRun, { histories }: State, { nowMs }: FoundLogs): boolean =>
+  [...histories.values()].some(
+    ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,
+  ) || [...fileTallies.values()].some((tally) => nowMs - lastErrorMs(tally) < IDLE_MS);
+
+export const logFilesCollector = defineCollector({
+  name: 'traffic',
+  blindSpot: { subject: 'log files', hides: 'faults' },
+  everyMs: INTERVAL_MS,
+  // Real requests are the best evidence of health, and an error may be the first of many.
+  maySlowDown: ({ needsFullSpeed }) => !needsFullSpeed,
+  isDue: (_, previous) => previous === undefined,
+  isRoutine: () => true,
+  suppliesCollector: 'logErrors',
+  keepsState: true,
+  newState: (): State => ({ journalTimes: new Map(), histories: new Map(), qualities: new Map() }),
+  read: async (run, state) => {
+    const { shell, snapshot, topology, clock } = run;
+    if (snapshot === undefined || topology.services.length === 0) return undefined;
+    const owners = logOwners(topology, run.units);
+    const runningUnits = owners.units.filter((unit) => isUp(unitIn(snapshot, unit))).join();
+    const unitList = `${owners.units} ${owners.proxies} ${runningUnits}`;
+    if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
+
+    expireServers(run, state, runningUnits);
+    const logs = await readAll(run, state, owners);
+    if (logs === undefined) return undefined;
+    if (logs.reading === undefined) return [];
+    const { foundLogs, reading } = logs;
+    const { servers } = reading;
+    const nowMs = clock.now();
+    const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
+    countRequests(state, reading.results, { nodeNowMs: nowMs + reading.aheadMs, nowMs, previousMs });
+    state.readAtMs = clock.monotonic();
+
+    const blindSpots = [
+      ...logBlindSpots({ foundLogs, servers, qualities: state.qualities }),
+      ...reading.unread.map(({ unit }) => ({ unit, ...TOO_SLOW })),
+    ];
+    for (const { unit: _, ...blindSpot } of blindSpots) shell.reportBlindSpot(blindSpot);
+    state.needsFullSpeed = isBusy(run, state, foundLogs);
+    const isIdle = foundLogs.files.length + state.histories.size + servers.length + blindSpots.length === 0;
+    state.idle = isIdle ? { units: unitList, atMs: clock.monotonic() } : undefined;
+    return [...state.histories].map(([unit, history]) => {
+      const isIncomplete = blindSpots.some((blindSpot) => blindSpot.unit === unit);
+      return { unit, ...trafficOf(history, nowMs), ...(isIncomplete && { isIncomplete }) };
+    });
+  },
+});

@@ -1,0 +1,134 @@
+/**
+ * Collects a node's disks, memory and load. A `df` on a dead mount may hang for good, so the collector looks for such
+ * processes first, and does not start their commands again.
+ */
+import { isEmptyHostReading } from '../../facts/host-samples.ts';
+import { pause } from '../../lib/pause.ts';
+import type { HostFacts } from '../../model/host.ts';
+import { dataFolders } from '../../model/topology/graph.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import type { NodeShell } from '../collect/shell.ts';
+import { hasNoSignalSince } from '../systemd/signal-feed.ts';
+import {
+  faultyDiskCommands,
+  HANG_S,
+  type HangingCommands,
+  hangingAfter,
+  planDisks,
+} from './disk-commands.ts';
+import {
+  hostCommand,
+  mountsToQuery,
+  parseHost,
+  timedOutDiskCommands,
+  withHangTimeout,
+} from './host-command.ts';
+
+const TIMEOUT_MS = 5000;
+const HANG_MS = HANG_S * 1000;
+/** Three rounds are enough to detect that `df` is busybox's, that it hangs, and at which mount. */
+const MAX_ROUNDS = 3;
+const MAX_PROCESSES = 500;
+
+/** Lists the running disk commands and all mounts, without accessing any mount. */
+export const HANG_SURVEY_PARTS = {
+  begin: [withHangTimeout('pgrep', '-a', '-x', 'df'), withHangTimeout('pgrep', '-a', '-x', 'stat')],
+  mounts: [['cat', '/proc/self/mountinfo']],
+};
+
+/** The output of `HANG_SURVEY_PARTS`. Each process is a line with its pid and its command line. */
+type Survey = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
+const NOTHING_HANGS: Survey = { processes: [], mounts: [] };
+
+const surveyNode = async (shell: NodeShell): Promise<Survey | undefined> => {
+  const { result, parts } = await shell.parts(HANG_SURVEY_PARTS);
+  const processes = parts.begin.filter((line) => /^\d+ /u.test(line)).slice(0, MAX_PROCESSES);
+  return result.ok ? { processes, mounts: mountsToQuery(parts.mounts) } : undefined;
+};
+
+/** A process hangs only if it was also seen a while before, because another console may be running it just now. */
+const findHanging = async (shell: NodeShell, previous: Survey): Promise<Survey | undefined> => {
+  const first = await surveyNode(shell);
+  if (first === undefined || first.processes.every((line) => previous.processes.includes(line))) return first;
+  await pause(HANG_MS, shell.signal);
+  const second = await surveyNode(shell);
+  return (
+    second && { ...second, processes: second.processes.filter((line) => first.processes.includes(line)) }
+  );
+};
+
+type State = {
+  isBusybox: boolean;
+  hanging: HangingCommands;
+  survey: Survey;
+  /** No command hung in the last round. False at first, because an earlier console may have left a process behind. */
+  wasClean: boolean;
+  /** systemd's last list of failed units, and when it was asked for, monotonic ms. */
+  failed?: { readonly units: HostFacts['failedUnits']; readonly queriedMs: number };
+};
+
+/** Runs the host command once. Unless `isComplete`, another round is needed. Undefined if ssh fails. */
+const readRound = async ({ shell, node, topology, clock, signalFeed }: CollectorRun, state: State) => {
+  const latestSurvey = state.wasClean ? NOTHING_HANGS : await findHanging(shell, state.survey);
+  if (latestSurvey === undefined) return undefined;
+  state.survey = latestSurvey;
+  state.wasClean = false;
+  const atMs = clock.now();
+  const queriedMs = clock.monotonic();
+  const plan = planDisks({
+    ...state,
+    ...latestSurvey,
+    folders: dataFolders(topology, node),
+    nowMs: queriedMs,
+  });
+  const listsFailedUnits = !hasNoSignalSince(signalFeed?.(), state.failed?.queriedMs ?? -Infinity);
+  const timeoutMs = TIMEOUT_MS + plan.toRun.length * HANG_MS;
+  const result = await shell.run(hostCommand(plan.toRun, listsFailedUnits), { timeoutMs });
+  if (!result.ok) return undefined;
+  const timedOutCommands = timedOutDiskCommands(result.stdout, plan.toRun);
+  state.hanging = hangingAfter(state.hanging, plan, timedOutCommands, clock.monotonic());
+  const parsedHost = parseHost(result.stdout, atMs, clock.now());
+  if (listsFailedUnits) state.failed = parsedHost.failedUnits && { units: parsedHost.failedUnits, queriedMs };
+  const host = { ...parsedHost, failedUnits: state.failed?.units };
+  const hangingCommands = [...plan.skipped, ...timedOutCommands];
+  // A node that responds but lists no disk has the other kind of `df`, so the next round uses that one's options.
+  const usedWrongDf =
+    host.fileSystems.length === 0 &&
+    !isEmptyHostReading(host) &&
+    !hangingCommands.some(({ part }) => part === 'disks');
+  if (usedWrongDf) state.isBusybox = !state.isBusybox;
+  else state.wasClean = hangingCommands.length === 0;
+  const faultyCommands = faultyDiskCommands(plan, timedOutCommands);
+  const hangingPaths = [...new Set(faultyCommands.flatMap(({ path }) => path ?? []))];
+  return {
+    host: faultyCommands.length === 0 ? host : { ...host, hangingPaths },
+    isComplete: !usedWrongDf && timedOutCommands.every(({ path }) => path !== undefined),
+  };
+};
+
+export const hostCollector = defineCollector({
+  name: 'host',
+  blindSpot: { subject: 'disks and memory', hides: 'faults' },
+  // Disks and memory change slowly, and this collector costs the node more than a snapshot of its units.
+  everyMs: 12_000,
+  maySlowDown: () => true,
+  changesRarely: true,
+  dueAt: ['reload'],
+  // The system state changes when the first unit fails and when the last one is fixed. This answer names those units.
+  isDue: (current, previous) => current.systemState !== previous?.systemState,
+  // A hanging mount has already taken several timeouts to find.
+  isRoutine: (result) => result.kind === 'host' && !result.host.hangingPaths,
+  limits: { timeoutMs: TIMEOUT_MS, isShared: true },
+  newState: (): State => ({ isBusybox: false, hanging: new Map(), survey: NOTHING_HANGS, wasClean: false }),
+  read: async (run, state) => {
+    let host: HostFacts | undefined;
+    for (let round = 0; round < MAX_ROUNDS; round += 1) {
+      const result = await readRound(run, state);
+      host = result?.host ?? host;
+      if (result?.isComplete !== false) break;
+    }
+    if (host?.fileSystems.length === 0 && !host.hangingPaths && !isEmptyHostReading(host))
+      run.shell.reportBlindSpot({ subject: 'disks', why: 'df lists none', remedy: 'try df -kP there' });
+    return host && { kind: 'host', node: run.node.name, host };
+  },
+});

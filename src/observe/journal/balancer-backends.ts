@@ -1,0 +1,145 @@
+/**
+ * Collects the state of the backends of a node's load balancers from the journal. The first query searches the whole
+ * run of the unit, because a server that is down was logged only once. Later queries read only the new entries.
+ */
+
+import { NOTHING_PUSHED } from '../../facts/pushed-events.ts';
+import {
+  addBalancerEntry,
+  type BalancerLog,
+  backendsAt,
+  newBalancerLog,
+  STATE_PRIORITIES,
+} from '../../logs/backend-events.ts';
+import type { JournalRecord } from '../../logs/journal-record.ts';
+import { isBackendTable } from '../../model/checks/kinds.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { runJournalctl } from './journal-query.ts';
+import { explainSearch, SEARCH_LIMITS, SEARCH_TIMED_OUT, searchCommand } from './journal-search.ts';
+
+const MAX_ENTRIES = 3000;
+/** Each query overlaps the one before by this much, ms. */
+const OVERLAP_MS = 5000;
+const WHOLE_RUN_MS = 10 * 365 * 86_400_000;
+/**
+ * Matches a line that begins with a word, which may be in brackets, and so leaves requests on the node. The pattern has
+ * no character that the filter for read-only keys refuses.
+ */
+const STARTS_WITH_WORD = String.raw`\A\x5b*\w+\x5d* `;
+
+const INCOMPLETE_HISTORY = {
+  why: 'the journal was not read back to its last start or reload',
+  remedy: 'reload HAProxy, or give it a stats page',
+};
+
+/** `queriedMs` is when the last query began, monotonic ms. `cursor` identifies the newest entry that was added. */
+type Reader = { readonly log: BalancerLog; queriedMs?: number; cursor?: unknown; feed?: FeedPosition };
+
+/** The time of the unit's newest line in the journal feed, and how many lines the feed had dropped until then. */
+type FeedPosition = { readonly atMs: number; readonly dropped: number };
+
+/** The journal is queried at least this often, whatever the feed shows, ms. */
+const MAX_PAUSE_MS = 30_000;
+
+/** True if the journal feed has delivered every line of the unit since the last call, and all of them are requests. */
+const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, reader: Reader): boolean => {
+  const { feeds, logs, logsDropped: dropped } = cluster?.facts.pushed.get(node.name) ?? NOTHING_PUSHED;
+  const lines = logs.get(unit) ?? [];
+  const previous = reader.feed;
+  reader.feed = feeds.journal?.state === 'live' ? { atMs: lines.at(-1)?.atMs ?? 0, dropped } : undefined;
+  if (previous === undefined || previous.dropped !== reader.feed?.dropped) return false;
+  const newLines = lines.filter(({ atMs }) => atMs > previous.atMs);
+  return newLines.length < lines.length && !newLines.some(({ text }) => /^\[?\w+\]? /u.test(text));
+};
+
+/** The command for the entries of one run. journald has an index for these fields, so requests in syslog cost nothing. */
+export const backendsCommand = (invocation: string, withinMs: number): readonly string[] => {
+  const invocationMatch = `_SYSTEMD_INVOCATION_ID=${invocation}`;
+  const priorities = STATE_PRIORITIES.map((priority) => `PRIORITY=${priority}`);
+  const matches = [
+    invocationMatch,
+    '_TRANSPORT=stdout',
+    '+',
+    invocationMatch,
+    '_TRANSPORT=syslog',
+    ...priorities,
+  ];
+  return searchCommand({ pattern: STARTS_WITH_WORD, withinMs, lines: MAX_ENTRIES, boot: 0, matches }, []);
+};
+
+const addRecord = ({ snapshot, clock }: CollectorRun, log: BalancerLog, record: JournalRecord): void => {
+  const { fields, atMs, monotonicUs } = record;
+  if (typeof fields.MESSAGE !== 'string') return;
+  // The node's wall clock may be wrong, so it is used only where the node has not reported its uptime.
+  const bootMs = snapshot?.monotonicMs && snapshot.atMs - snapshot.monotonicMs;
+  const consoleTimeMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
+  addBalancerEntry(log, {
+    text: fields.MESSAGE.trimEnd(),
+    pid: `${fields._PID}`,
+    isSyslog: fields._TRANSPORT === 'syslog',
+    priority: Number(fields.PRIORITY),
+    atMs: Math.min(consoleTimeMs, clock.now()),
+  });
+};
+
+/** Adds the entries since the last call. Resolves with the reason if the journal could not be read. */
+const readNewEntries = async (run: CollectorRun, invocation: string, reader: Reader) => {
+  const queriedMs = run.clock.monotonic();
+  const withinMs = reader.queriedMs === undefined ? WHOLE_RUN_MS : queriedMs - reader.queriedMs + OVERLAP_MS;
+  const options = { ...SEARCH_LIMITS, sudo: false, explain: explainSearch };
+  const { records, problem } = await runJournalctl(run.shell, backendsCommand(invocation, withinMs), options);
+  // A search that has run out of time is not repeated. Its records are the newest, so they are still true.
+  if (problem !== undefined && problem.detail !== SEARCH_TIMED_OUT.detail) return problem;
+  const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === reader.cursor);
+  // After a gap, any server may have come back unnoticed.
+  if (cursorIndex < 0 && (problem !== undefined || records.length > MAX_ENTRIES))
+    Object.assign(reader.log, newBalancerLog(), { current: undefined, loading: undefined });
+  for (const record of records.slice(0, cursorIndex < 0 ? undefined : cursorIndex).toReversed())
+    addRecord(run, reader.log, record);
+  reader.queriedMs = queriedMs;
+  reader.cursor = records[0]?.fields.__CURSOR ?? reader.cursor;
+  return undefined;
+};
+
+export const backendsCollector = defineCollector({
+  name: 'backends',
+  blindSpot: { subject: 'the backends of HAProxy', hides: 'faults' },
+  everyMs: 5000,
+  maySlowDown: ({ readers }) => readers.size === 0,
+  isDue: (_, previous) => previous === undefined,
+  keepsState: true,
+  /** The readers are keyed by the invocation id of their unit. */
+  newState: () => ({ readers: new Map<string, Reader>() }),
+  read: async (run, state) => {
+    const { snapshot, topology, shell, clock } = run;
+    if (snapshot === undefined) return undefined;
+    const balancers = snapshot.units.filter(isUp).flatMap(({ unit, invocation = '' }) => {
+      const service = serviceByUnit(topology, unit);
+      if (!service?.logsBackends || !/^[0-9a-f]{32}$/u.test(invocation)) return [];
+      const reader = state.readers.get(invocation) ?? { log: newBalancerLog() };
+      return { unit, invocation, reader, hasTable: service.checks.some(isBackendTable) };
+    });
+    if (state.readers.size > 0) shell.reportBlindSpot(undefined);
+    state.readers = new Map(balancers.map(({ invocation, reader }) => [invocation, reader]));
+    const readings = [];
+    for (const { unit, invocation, reader, hasTable } of balancers) {
+      // Each query starts a journalctl on the node, so it is skipped while it could find nothing.
+      const isCurrent =
+        hasOnlyNewRequests(run, unit, reader) &&
+        clock.monotonic() - (reader.queriedMs ?? -Infinity) < MAX_PAUSE_MS;
+      const problem = isCurrent ? undefined : await readNewEntries(run, invocation, reader);
+      if (problem !== undefined) {
+        reader.feed = undefined;
+        // The earlier state is not reported, because the line that ends it may have been missed.
+        if (!hasTable) shell.reportBlindSpot({ why: problem.detail, remedy: problem.remedy });
+        continue;
+      }
+      if (reader.log.current === undefined && !hasTable) shell.reportBlindSpot(INCOMPLETE_HISTORY);
+      readings.push({ unit, invocation, backends: backendsAt(reader.log, clock.now()) });
+    }
+    return readings;
+  },
+});

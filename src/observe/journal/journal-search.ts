@@ -1,0 +1,182 @@
+/** Searches the journals of nodes. Each node does its own search, so that only the matches are sent. */
+import PQueue from 'p-queue';
+import type { LogBatch, LogPart, LogSource } from '../../logs/log-types.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { EXIT_REFUSED } from '../collect/blind-spots.ts';
+import { shellOn } from '../collect/shell.ts';
+import type { LogOwners } from '../files/finder.ts';
+import { searchFiles } from '../files/read-lines.ts';
+import { entriesOf, JOURNAL_FIELDS, VIEW_CHARS } from './journal-line.ts';
+import { problemOfJournalctl, queryCommand, runJournalctl } from './journal-query.ts';
+import { type JournalRequest, type JournalSelection, NO_JOURNAL_PERMISSION } from './journalctl.ts';
+
+const MAX_CONCURRENT_NODES = 8;
+const TIME_LIMIT_S = 20;
+/** The node ends a slow search itself, so this timeout is only for a node that fails to do that. */
+export const SEARCH_LIMITS = { timeoutMs: (TIME_LIMIT_S + 10) * 1000, maxBytes: 8 * 1024 ** 2 };
+const NAME_CHARS = 256;
+/** The exit codes of `timeout` when the time is over: GNU's, and that of busybox. */
+const TIMEOUT_EXIT_CODES = [124, 143];
+const NO_PCRE = /without pattern matching|PCRE2 support is not|unrecognized option .--(?:grep|case)/iu;
+
+export type JournalSearch = Pick<JournalRequest, 'lines' | 'boot' | 'priority'> & {
+  /** A regular expression of PCRE2. Case is ignored. */
+  readonly pattern: string;
+  readonly withinMs: number;
+};
+
+const hexEscapes = (text: string): string => Buffer.from(text).toString('hex').replace(/../gu, '\\x$&');
+
+/**
+ * Returns a pattern for exactly this text, without characters that a command filter refuses. The first character is
+ * always hex-escaped, so that the search does not find its own command in the log of sudo.
+ */
+export const literalPattern = (text: string): string =>
+  text.replace(/^\p{ASCII}|[^\w :/\P{ASCII}-]/gu, hexEscapes);
+
+const COLOURS = String.raw`(?:\x1b\[[0-9;]*[mK])*+`;
+/** The parts of a pattern: a separator between words, a letter beyond ASCII, or syntax that must stay as it is. */
+const PATTERN_PARTS =
+  /([ :=,/"'^$-]|\\[\Ws]|\\x(?:2.|3[a-f]|5[b-e]|7[b-e]))|(\P{ASCII})|\\Q.{0,999}?\\E|\\.|\[(?:\[:\w+:\]|\\.|[^\]\\]){1,999}\]|\{[^{}]*\}|\(\?[^:()]*:?/gu;
+
+/**
+ * Rewrites a pattern so that it ignores colour codes and the case of all letters.
+ * journalctl compares bytes, so it folds only the case of ASCII, and a colour code splits a phrase. With `(*UTF)` it
+ * would end at the first line that is not UTF-8. A plain word of ASCII stays as it is.
+ */
+export const tolerantPattern = (pattern: string): string =>
+  pattern.replace(PATTERN_PARTS, (part, separator?: string, letter?: string) => {
+    if (part === '^') return `^${COLOURS}`;
+    if (letter === undefined) return separator === undefined ? part : `(?:${COLOURS}${part}${COLOURS})`;
+    const upper = letter.toUpperCase();
+    // At the end of a word, Σ has a different lower-case form.
+    const forms = new Set([letter, upper, upper.toLowerCase(), `a${upper}`.toLowerCase().slice(1)]);
+    return `(?:${[...forms].map(hexEscapes).join('|')})`;
+  });
+
+/** The command for a search. Without units, it searches the whole journal. */
+export const searchCommand = (
+  { pattern, withinMs, lines, boot, priority, matches }: JournalSearch & Pick<JournalSelection, 'matches'>,
+  units: LogPart['units'],
+): readonly string[] => [
+  // sudo passes TERM on, but not KILL.
+  ...['timeout', '-s', 'TERM', String(TIME_LIMIT_S)],
+  // One extra line shows whether matches were left out. Without --reverse, older versions search only the last --lines.
+  ...queryCommand({
+    withinMs,
+    lines: lines + 1,
+    fields: [...JOURNAL_FIELDS, '_TRANSPORT', 'SYSLOG_IDENTIFIER'],
+    boot,
+    priority,
+    units,
+    matches,
+  }),
+  // By itself, journalctl respects case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
+  '--case-sensitive=false',
+  `--grep=${pattern.replace(/\P{ASCII}/gu, hexEscapes)}`,
+];
+
+export const SEARCH_TIMED_OUT = {
+  detail: `its search was ended after ${TIME_LIMIT_S} s, so lines may be missing`,
+  remedy: 'name a service or a shorter time with plasmatop logs --grep',
+};
+const CANNOT_SEARCH = {
+  detail: 'its journalctl cannot search',
+  remedy: 'it needs systemd 237 or newer, with PCRE2',
+};
+const FILTERED = {
+  detail: 'the search may not be run in full',
+  remedy: 'behind a command filter, leave out signs such as | ( [; there, É does not match é',
+};
+const FILES_FAILED = { detail: 'its log files were not searched in full', remedy: 'name a service' };
+
+/** Explains a run of `searchCommand`; undefined if it has searched everything. */
+export const explainSearch: typeof problemOfJournalctl = (result) => {
+  if (!result.ok) return problemOfJournalctl(result);
+  // sudo may complain about the host name and still work.
+  const stderr = result.stderr.replace(/^sudo: unable to resolve host.*$/gmu, '').trim();
+  if (TIMEOUT_EXIT_CODES.includes(result.exitCode)) return { kind: 'ended', ...SEARCH_TIMED_OUT };
+  if (NO_PCRE.test(stderr)) return { kind: 'refused', ...CANNOT_SEARCH };
+  if (result.exitCode === EXIT_REFUSED) return { kind: 'refused', ...FILTERED };
+  // Like grep, journalctl exits with 1 when nothing matches.
+  const problem =
+    result.exitCode === 1 && stderr === '' ? undefined : problemOfJournalctl({ ...result, stderr });
+  // A search is not repeated, so the remedy of a feed does not apply.
+  return problem?.kind === 'ended' ? { ...problem, remedy: '' } : problem;
+};
+
+type SearchOptions = {
+  readonly connection: (node: NodeName) => Parameters<typeof shellOn>[0] | undefined;
+  /** Returns the units of a node whose log files are searched, too. */
+  readonly owners?: (node: NodeName) => LogOwners;
+  /** `sudo -n` may be tried where the user may not read the whole journal. */
+  readonly sudo: boolean;
+  readonly signal: AbortSignal;
+  /** Called once for each node. A node whose search has failed may still have found some lines. */
+  readonly onResult: (batch: LogBatch, source: LogSource) => void;
+};
+
+const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | undefined) => {
+  if (result?.hasFailed) return FILES_FAILED;
+  if (!result?.unreadable) return undefined;
+  return { detail: `no permission to read ${result.unreadable}`, remedy: 'let the ssh account read it' };
+};
+
+const searchNode = async (
+  { node, units }: LogPart,
+  search: JournalSearch,
+  { connection: connectionTo, owners, sudo, signal, onResult }: SearchOptions,
+): Promise<void> => {
+  const connection = connectionTo(node);
+  if (signal.aborted) return;
+  if (connection === undefined)
+    return onResult({ node, entries: [], shed: 0 }, { state: 'failed', detail: 'no ssh', remedy: '' });
+  const searchFor = (pattern: string) =>
+    runJournalctl(shellOn(connection, { signal }), searchCommand({ ...search, pattern }, units), {
+      ...SEARCH_LIMITS,
+      sudo,
+      explain: explainSearch,
+    });
+  const tolerantResult = await searchFor(tolerantPattern(search.pattern));
+  // A command filter allows only the plain pattern. If that may miss another case, the refusal is still reported.
+  const journalResult =
+    tolerantResult.problem?.detail === FILTERED.detail ? await searchFor(search.pattern) : tolerantResult;
+  const fileQuery = { ...search, units, since: `-${search.withinMs / 1000}s` };
+  const shell = shellOn(connection, { signal, ...SEARCH_LIMITS });
+  const fileResult =
+    owners && (await searchFiles(shell, owners(node), tolerantPattern(search.pattern), fileQuery));
+  const mayMissOtherCase = /(?!\p{ASCII})\p{Cased}/u.test(search.pattern);
+  const problem =
+    journalResult.problem ??
+    (mayMissOtherCase ? tolerantResult.problem : undefined) ??
+    fileSearchProblem(fileResult);
+  if (signal.aborted) return;
+  // Any unit matches here, so its name comes from the node and must be sanitised.
+  const journalEntries = entriesOf(journalResult.records, { has: () => true }, VIEW_CHARS).map((entry) => ({
+    ...entry,
+    line: { ...entry.line, unit: sanitiseLine(entry.line.unit, NAME_CHARS) },
+  }));
+  const entries = [...journalEntries, ...(fileResult?.entries ?? [])];
+  if (entries.length > journalEntries.length) entries.sort((a, b) => b.atUs - a.atUs);
+  const batch = { node, entries: entries.slice(0, search.lines).toReversed(), shed: 0 };
+  const isTruncated =
+    entries.length > search.lines ||
+    fileResult?.isTruncated ||
+    (journalResult.result.ok && journalResult.result.truncated);
+  if (problem === undefined) return onResult(batch, { state: 'read', isTruncated });
+  const detail =
+    problem.detail === NO_JOURNAL_PERMISSION ? 'no permission to read the whole journal' : problem.detail;
+  onResult(batch, { state: 'failed', detail: sanitiseLine(detail, NAME_CHARS), remedy: problem.remedy });
+};
+
+/** Resolves when all nodes have answered or were given up. Never rejects. */
+export const searchJournals = async (
+  parts: readonly LogPart[],
+  search: JournalSearch,
+  options: SearchOptions,
+): Promise<void> => {
+  await new PQueue({ concurrency: MAX_CONCURRENT_NODES }).addAll(
+    parts.map((part) => () => searchNode(part, search, options)),
+  );
+};

@@ -1,0 +1,175 @@
+/** Collects the logs of units that have a fault: their last lines, and a sample of what they log while they are healthy. */
+
+import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
+import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
+import { LOG_LINES_KEPT } from '../../facts/pushed-events.ts';
+import { redactLogLine } from '../../logs/file-lines.ts';
+import type { JournalRecord } from '../../logs/journal-record.ts';
+import { type AgedLine, sampleOf, withFileLines, workedAgoMs } from '../../logs/new-lines.ts';
+import { withShortTraces } from '../../logs/records.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { MAX_EPISODE_GAP_MS } from '../../model/fault-series.ts';
+import { hasSubject, instanceSubject } from '../../model/finding.ts';
+import { withInvocations } from '../../model/invocations.ts';
+import type { LogSample } from '../../model/log.ts';
+import { instanceAt, passesChecks } from '../../model/lookup.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import {
+  isFailing,
+  isInRestartLoop,
+  resolveUnitAliases,
+  unitIn,
+  withWatchedAlias,
+} from '../../model/unit-state.ts';
+import { defineCollector } from '../collect/collector.ts';
+import { logOwners } from '../files/finder.ts';
+import { readFiles } from '../files/read-lines.ts';
+import { unhealthyUnits } from '../systemd/unit-details.ts';
+import { entriesOf } from './journal-line.ts';
+import { type JournalQuery, newestOfEach, queryJournal } from './journal-query.ts';
+
+const MAX_SAMPLED_UNITS = 8;
+const SAMPLE_QUERY = { withinMs: 7 * 86_400_000, lines: 300 };
+/** The backlog reads this many more lines than are kept, because a message may precede a long stack trace. */
+const TRACE_LINES = 400;
+
+/** The lines of a unit with their ages at the time of the snapshot, oldest first. `records` are newest first. */
+export const agedLinesOf = (
+  records: readonly JournalRecord[],
+  { unit, id = unit }: Pick<UnitFacts, 'unit' | 'id'>,
+  { bootId, monotonicMs }: Pick<NodeUnits, 'bootId' | 'monotonicMs'>,
+): readonly AgedLine[] => {
+  const entries = entriesOf(records.toReversed(), new Set([id]));
+  return withInvocations(entries.map(({ line }) => line)).map((line, index) => {
+    const { boot, monotonicUs = 0 } = entries[index] ?? {};
+    const isThisBoot = monotonicMs !== undefined && boot === bootId?.replaceAll('-', '');
+    return { line: { ...line, unit }, agoMs: isThisBoot ? monotonicMs - monotonicUs / 1000 : Infinity };
+  });
+};
+
+/** The node's units that have a fault, with their causes, and then the healthy peers of faulty units elsewhere. */
+const unitsToSample = (cluster: Cluster, node: string, snapshot: NodeUnits) => {
+  const causes = [...cluster.causes, ...cluster.warnings].filter((cause) =>
+    nodesToDiagnose([cause], cluster).has(node),
+  );
+  return [...new Set(causes.flatMap(({ services }) => services))]
+    .flatMap((service) => {
+      const instance = instanceAt(cluster, { service, node });
+      const unit = instance?.unit && unitIn(snapshot, instance.unit.unit);
+      if (instance === undefined || unit === undefined) return [];
+      const cause = causes.find((candidate) => hasSubject(candidate, instanceSubject(instance)));
+      return cause !== undefined || passesChecks(instance) ? [{ unit, cause }] : [];
+    })
+    .toSorted((a, b) => Number(a.cause === undefined) - Number(b.cause === undefined))
+    .slice(0, MAX_SAMPLED_UNITS);
+};
+
+/** When a unit last worked according to its log, by our clock, ms. */
+const lastWorkedAtMs = (lines: readonly AgedLine[], snapshot: NodeUnits): number | undefined => {
+  const agoMs = workedAgoMs(lines);
+  // A line of an earlier boot has no age, but is older than this boot.
+  return agoMs && snapshot.atMs - Math.min(agoMs, snapshot.monotonicMs ?? 0);
+};
+
+export const logSamplesCollector = defineCollector({
+  name: 'logSamples',
+  blindSpot: { subject: 'the logs of failing units' },
+  dueAt: ['fault'],
+  isOptIn: true,
+  priority: 0,
+  newState: () => ({ isSudoRefused: false }),
+  read: async ({ shell, node, snapshot, cluster, clock, sudo: allowsSudo, isOnce, ...run }, state) => {
+    if (cluster === undefined || snapshot === undefined) return undefined;
+    // sudo logs each try, and may send a mail about each refusal.
+    const hasCause = cluster.causes.some(({ nodes }) => nodes.includes(node.name));
+    const sudo = allowsSudo && !state.isSudoRefused && (!isOnce || hasCause);
+    const onProblem: JournalQuery['onProblem'] = ({ kind }) => {
+      state.isSudoRefused ||= sudo && kind === 'refused';
+    };
+    const atMs = clock.now();
+    const samples: LogSample[] = [];
+    const targets = unitsToSample(cluster, node.name, snapshot);
+    if (targets.length === 0) return undefined;
+    const fileQuery = { ...SAMPLE_QUERY, units: targets.map(({ unit }) => unit.unit) };
+    const files = await readFiles(shell, logOwners(run.topology, run.units), fileQuery);
+    // Each unit has a query of its own, so that one that floods its log hides no other.
+    for (const { unit, cause } of targets) {
+      const records = await queryJournal(shell, {
+        ...SAMPLE_QUERY,
+        units: [unit.id ?? unit.unit],
+        sudo,
+        onProblem,
+      });
+      if (records === undefined) break;
+      const fileLines = files.entries.flatMap(({ line }) =>
+        line.unit === unit.unit ? redactLogLine(line) : [],
+      );
+      const journalLines = agedLinesOf(records, unit, snapshot);
+      const nodeTimeAtSnapshotMs = files.nowMs - (atMs - snapshot.atMs);
+      const lines = withFileLines(journalLines, fileLines, nodeTimeAtSnapshotMs);
+      const faultOnset = cause && {
+        run: unit.invocation,
+        agoMs: isAgeUnknown(cause, cluster.facts) ? undefined : snapshot.atMs - cause.changeInterval.fromMs,
+      };
+      const workedAtMs = lastWorkedAtMs(journalLines, snapshot);
+      samples.push({ unit: unit.unit, atMs, workedAtMs, ...sampleOf(lines, faultOnset) });
+    }
+    return samples.length === 0 ? undefined : samples;
+  },
+});
+
+/** The units that systemd shows as failing, or as crashing again and again. */
+const failingUnits = ({ units = [], monotonicMs = 0 }: Partial<NodeUnits> = {}): readonly string[] =>
+  units
+    .filter(
+      (unit) =>
+        isFailing(unit) ||
+        (isInRestartLoop(unit) && monotonicMs - (unit.activeExitMs ?? 0) < MAX_EPISODE_GAP_MS),
+    )
+    .map(({ unit }) => unit);
+
+/**
+ * Reads the last lines of each failing, unhealthy or late unit, once. A one-shot command has no journal feed, and all
+ * units share the backlog of the console's feed, so a unit that logs much may have displaced these lines.
+ */
+export const backlogCollector = defineCollector({
+  name: 'backlog',
+  dueAt: ['fault'],
+  isDue: (current, previous) => failingUnits(current).some((unit) => !failingUnits(previous).includes(unit)),
+  isOptIn: true,
+  priority: 1,
+  newState: () => new Set<string>(),
+  read: async ({ shell, node, snapshot, cluster, sudo, isOnce }, alreadyRead) => {
+    if (!isOnce && cluster?.facts.pushed.get(node.name)?.feeds.journal?.state !== 'live') return undefined;
+    const steps = cluster?.nodes.get(node.name)?.steps ?? [];
+    const lateSteps = steps.flatMap(({ unit, state }) => (state === 'late' ? unit : []));
+    const wantedUnits = new Set(
+      resolveUnitAliases(snapshot, [
+        ...failingUnits(snapshot),
+        ...unhealthyUnits(cluster, node.name),
+        ...lateSteps,
+      ]),
+    );
+    const units = [...wantedUnits.difference(alreadyRead)];
+    if (units.length === 0) return undefined;
+    for (const unit of units) alreadyRead.add(unit);
+    const lines = LOG_LINES_KEPT * units.length + TRACE_LINES;
+    const onProblem: JournalQuery['onProblem'] = (_, hasResponded) => {
+      if (!hasResponded) for (const unit of units) alreadyRead.delete(unit);
+    };
+    const query = (subset: readonly string[]) =>
+      queryJournal(shell, { units: subset, lines, boot: 0, sudo, onProblem });
+    const logLines = (await newestOfEach(query, units, lines))?.map(({ line }) =>
+      withWatchedAlias(snapshot, line),
+    );
+    return (
+      logLines && {
+        kind: 'log',
+        node: node.name,
+        lines: withShortTraces(logLines),
+        dropped: 0,
+        isBacklog: true,
+      }
+    );
+  },
+});

@@ -1,0 +1,124 @@
+/**
+ * Reduces the connections of plain TCP checks, because many programs log an error for each connection that sends
+ * nothing. Once a port has accepted one, the node's own list of listening sockets replaces the next few. That list does
+ * not reveal a firewall, so a real connection is still made as often as the other checks renew theirs.
+ */
+import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { STABLE_INTERVAL_MS } from '../../model/topology/check-schedule.ts';
+import type { Prober } from '../checks/prober.ts';
+import { createRenewalPeriods } from '../checks/renewal.ts';
+import { shellOn } from '../collect/shell.ts';
+import { parseSocketTable, type SocketRow } from '../sockets/sockets.ts';
+import type { SshConnection } from '../ssh/types.ts';
+import { waitAtMost } from '../ssh/wait.ts';
+
+const TIMEOUT_MS = 5000;
+
+/** Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections. */
+export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening']] };
+
+type Sockets = readonly SocketRow[];
+
+/** The addresses on which a port listens, as one string. A socket with a full accept queue is left out. */
+const listenAddressesOf = (sockets: Sockets, port: number): string => {
+  const acceptingSockets = sockets.filter(
+    ({ local, receiveQueue, sendQueue }) => local.port === port && receiveQueue <= sendQueue,
+  );
+  return [...new Set(acceptingSockets.map(({ local }) => local.host))].toSorted().join(' ');
+};
+
+/** A node that does not list its ports is asked again after this time. */
+const NO_LIST_RETRY_MS = 300_000;
+
+/** A check with its own interval always connects, as configured. So does a check of a host other than the node. */
+const mayUseList = ({ spec }: CheckTarget): boolean =>
+  spec.kind === 'tcp' &&
+  spec.tls !== true &&
+  spec.intervalMs === undefined &&
+  [undefined, '127.0.0.1', '::1', 'localhost', '{address}'].includes(spec.host);
+
+export type PassivePortOptions = {
+  readonly probe: Prober['probe'];
+  readonly connection: (node: NodeName) => SshConnection | undefined;
+  /** The polling interval of the checks, ms. */
+  readonly intervalMs: number;
+  readonly clock: Clock;
+  readonly isStable?: (node: NodeName) => boolean;
+};
+
+/** The last successful connection of a check, and the addresses on which the node listened at the time. */
+type LastConnection = {
+  readonly result: ProbeResult & { readonly ok: true };
+  readonly atMs: number;
+  readonly listenAddresses: Promise<string>;
+};
+
+/** Wraps `probe` so that it connects only when the node's list is not enough. Only a real connection can fail. */
+export const withPassivePortChecks = ({
+  probe,
+  connection: link,
+  intervalMs,
+  clock,
+  isStable,
+}: PassivePortOptions): Prober['probe'] => {
+  const lastConnections = new Map<CheckId, LastConnection>();
+  const periodOf = createRenewalPeriods(isStable);
+  /** The newest request to each node, which serves all its checks until `untilMs`. */
+  const requests = new Map<NodeName, { untilMs: number; readonly sockets: Promise<Sockets> }>();
+
+  /** Resolves with no sockets if the node does not list them. Never rejects. */
+  const listenersOf = async (node: NodeName, signal: AbortSignal): Promise<Sockets> => {
+    const connection = link(node);
+    if (connection?.state().state !== 'up') return [];
+    const nowMs = clock.monotonic();
+    const lastRequest = requests.get(node);
+    const extraWhileStableMs = isStable?.(node) ? STABLE_INTERVAL_MS - intervalMs : 0;
+    if (lastRequest !== undefined && nowMs < lastRequest.untilMs + extraWhileStableMs)
+      return lastRequest.sockets;
+    const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
+    const sockets = shellOn(connection, options)
+      .parts(LISTENERS_PARTS)
+      .then(({ parts, result }) => {
+        // Without a table, the node has no `ss`, or may not run it.
+        const hasNoList = result.ok && !parts.begin.some((line) => line.startsWith('Recv-Q'));
+        request.untilMs = nowMs + (hasNoList ? NO_LIST_RETRY_MS : intervalMs / 2);
+        return hasNoList ? [] : parseSocketTable(parts.begin);
+      });
+    const request = { untilMs: Number.POSITIVE_INFINITY, sockets };
+    requests.set(node, request);
+    return sockets;
+  };
+
+  return async (target, signal) => {
+    if (!mayUseList(target)) return probe(target, signal);
+    const { slowMs = DEFAULT_SLOW_MS } = target.spec;
+    const atMs = clock.now();
+    const lastConnection = lastConnections.get(target.id);
+    const mustConnect =
+      lastConnection !== undefined && clock.monotonic() - lastConnection.atMs >= periodOf(target);
+    // A poll that connects anyway needs no list: if the addresses have changed, the next one connects again.
+    const listenAddresses = mustConnect
+      ? lastConnection.listenAddresses
+      : listenersOf(target.node, signal).then((sockets) => listenAddressesOf(sockets, target.port));
+    if (lastConnection !== undefined && !mustConnect) {
+      // A slow answer may come from a slow network, which only a connection can measure.
+      const listing = await waitAtMost(
+        Promise.all([listenAddresses, lastConnection.listenAddresses]),
+        slowMs,
+        signal,
+        clock,
+      );
+      const [currentAddresses, previousAddresses] = listing.kind === 'value' ? listing.value : [];
+      if (currentAddresses && currentAddresses === previousAddresses)
+        return { ...lastConnection.result, atMs, response: { kind: 'tcp', isListed: true } };
+    }
+    const result = await probe(target, signal);
+    if (result.ok && result.phases.totalMs <= slowMs)
+      lastConnections.set(target.id, { result, atMs: clock.monotonic(), listenAddresses });
+    else lastConnections.delete(target.id);
+    return result;
+  };
+};

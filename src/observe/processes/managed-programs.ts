@@ -1,0 +1,153 @@
+/**
+ * Collects the programs that run inside the units of process managers, and the containers of a node. systemd calls such
+ * a unit active while its manager runs, even if every program has failed.
+ */
+import { addLine, type Manager, type ProgramHistories, programsAt } from '../../logs/program-events.ts';
+import { checkedContainer, type Program } from '../../model/unit-internals.ts';
+import { isGenerated, isUp } from '../../model/unit-state.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import { type JournalQuery, queryJournal } from '../journal/journal-query.ts';
+import { raw, showUnits } from '../systemd/properties.ts';
+
+const MAX_ENTRIES = 2000;
+const PODMAN_SEARCH_MS = 300_000;
+/** Each query overlaps the one before by this much, ms. */
+const OVERLAP_MS = 5000;
+
+/** The read position and the program histories of one log. */
+type ManagerLog = {
+  readonly histories: ProgramHistories;
+  /** When the last query began, monotonic ms. */
+  queriedMs?: number;
+  /** The cursor of the newest journal entry, or the last line of a file. */
+  position?: unknown;
+  /** The `PIDFile=` of pm2's unit, which is in the same folder as its log. */
+  pidFile?: string;
+};
+
+/** Docker logs neither names nor exit codes, but systemd logs each start and end of a container's scope. */
+const DOCKER_QUERY = {
+  fields: ['MESSAGE_ID', 'UNIT'],
+  units: ['docker.service', 'docker-*.scope'],
+  matches: ['_PID=1'],
+};
+/** Only the events of root count, because any account can write such fields. */
+const PODMAN_QUERY = {
+  fields: ['EVENT', 'ID', 'NAME', 'HEALTH_STATUS', 'EXIT_CODE', 'LABELS'].map((name) => `PODMAN_${name}`),
+  matches: ['_UID=0', 'PODMAN_TYPE=container'],
+};
+
+const DOCKER_BLIND_SPOT = {
+  subject: 'the names and the health of containers',
+  why: 'Docker shows them only to root',
+  remedy: 'give the service docker a check for the port of each container',
+};
+
+/** Adds the journal entries since the last call to `log`. Each entry becomes a line of the values of `query.fields`. */
+const readJournal = async (run: CollectorRun, manager: Manager, log: ManagerLog, query: JournalQuery) => {
+  const { shell, clock, snapshot } = run;
+  const queriedMs = clock.monotonic();
+  const withinMs = log.queriedMs === undefined ? undefined : queriedMs - log.queriedMs + OVERLAP_MS;
+  const records = await queryJournal(shell, { ...query, boot: 0, withinMs, lines: MAX_ENTRIES });
+  if (records === undefined) return;
+  // The node's wall clock may be wrong, so it is used only where the node has not reported its uptime.
+  const bootMs = snapshot?.monotonicMs && snapshot.atMs - snapshot.monotonicMs;
+  const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === log.position);
+  for (const { fields, atMs, monotonicUs } of records
+    .slice(0, cursorIndex < 0 ? undefined : cursorIndex)
+    .toReversed()) {
+    const line = query.fields?.map((name) => (typeof fields[name] === 'string' ? fields[name] : '')) ?? [];
+    const consoleTimeMs = bootMs && monotonicUs ? Math.round(bootMs + monotonicUs / 1000) : atMs;
+    addLine(log.histories, manager, line.join(' '), Math.min(consoleTimeMs, clock.now()));
+  }
+  log.queriedMs = queriedMs;
+  log.position = records[0]?.fields.__CURSOR ?? log.position;
+};
+
+/** pm2 writes local times without a zone, so the node's present time is read in the same form. */
+export const pm2LogParts = (path: string) => ({
+  now: [['date', '+%Y-%m-%dT%H:%M:%S']],
+  lines: [['timeout', '-s', 'KILL', '2', 'tail', '-c', '65536', '--', path]],
+});
+
+/** Adds the new lines of pm2's log file to `log`. */
+const readPm2File = async ({ shell, clock }: CollectorRun, log: ManagerLog, path: string): Promise<void> => {
+  const { status, parts } = await shell.parts(pm2LogParts(path), { isShared: true });
+  if (status !== 'complete') return;
+  const localMs = (text = ''): number => Date.parse(`${text.slice(0, 19)}Z`) || 0;
+  const aheadMs = localMs(parts.now[0]) - clock.now();
+  for (const line of parts.lines.slice(parts.lines.lastIndexOf(`${log.position}`) + 1))
+    addLine(log.histories, 'pm2', line, localMs(line) - aheadMs);
+  log.position = parts.lines.findLast(Boolean);
+};
+
+/** Reads the log of the process manager that runs as `unit`, and reports its blind spots. */
+const readManager = async (
+  run: CollectorRun,
+  manager: Manager,
+  log: ManagerLog,
+  unit: string,
+  invocation: string,
+) => {
+  const { shell } = run;
+  if (manager === 'docker') {
+    await readJournal(run, manager, log, DOCKER_QUERY);
+    return shell.reportBlindSpot(log.histories.size > 0 ? DOCKER_BLIND_SPOT : undefined);
+  }
+  if (manager === 'pm2')
+    log.pidFile ??= (await showUnits(shell, { path: ['PIDFile', raw] }, [unit])).fieldsByUnit.get(unit)?.path;
+  const path = /^(\/[\w./-]{1,200}\/pm2)\.pid$/u.exec(log.pidFile ?? '')?.[1]?.concat('.log');
+  const query = { fields: ['MESSAGE'], matches: [`_SYSTEMD_INVOCATION_ID=${invocation}`] };
+  await (path ? readPm2File(run, log, path) : readJournal(run, manager, log, query));
+  const remedy = path ? `let the ssh account read ${path}` : 'let it log to the journal, and read that';
+  if (log.position === undefined)
+    shell.reportBlindSpot({ subject: `the programs of ${manager}`, why: 'its log cannot be read', remedy });
+};
+
+const MANAGER_UNITS: readonly (readonly [Manager, RegExp])[] = [
+  ['supervisord', /^supervisord?[@.]/u],
+  ['pm2', /^pm2[-@.]/u],
+  ['docker', /^docker\.service$/u],
+];
+
+/** Whether a unit may be running a podman container, or the health check of a container has failed. */
+const mayHavePodman = ({ snapshot, cluster, node }: CollectorRun): boolean =>
+  snapshot?.units.some(
+    (facts) => isUp(facts) && (isGenerated(facts) || /podman|^container-/u.test(facts.unit)),
+  ) || (cluster?.facts.hosts.get(node.name)?.now.failedUnits ?? []).some(checkedContainer);
+
+export const programsCollector = defineCollector({
+  name: 'programs',
+  blindSpot: { subject: 'containers and managed programs', hides: 'faults' },
+  everyMs: 10_000,
+  maySlowDown: () => true,
+  isDue: (_, previous) => previous === undefined,
+  keepsState: true,
+  /** The logs are keyed by the invocation id of their manager's unit, and podman's by the boot id. */
+  newState: () => ({ logs: new Map<string, ManagerLog>() }),
+  read: async (run, state) => {
+    const { snapshot, clock } = run;
+    if (snapshot === undefined) return undefined;
+    const logs = new Map<string, ManagerLog>();
+    const programs = [] as Program[];
+    const runningUnits = snapshot.units.filter(isUp);
+    for (const { unit, invocation = '' } of runningUnits) {
+      const [manager] = MANAGER_UNITS.find(([, pattern]) => pattern.test(unit)) ?? [];
+      if (manager === undefined || !/^[0-9a-f]{32}$/u.test(invocation)) continue;
+      const log = state.logs.get(invocation) ?? { histories: new Map() };
+      logs.set(invocation, log);
+      await readManager(run, manager, log, unit, invocation);
+      programs.push(...programsAt(log.histories, clock.now()).map((program) => ({ ...program, unit })));
+    }
+    const podmanLog: ManagerLog = state.logs.get(`${snapshot.bootId}`) ?? { histories: new Map() };
+    logs.set(`${snapshot.bootId}`, podmanLog);
+    // A generated unit may be only an init script, so until a container is found, one query in five minutes is enough.
+    const isDue =
+      clock.monotonic() - (podmanLog.queriedMs ?? -Infinity) > PODMAN_SEARCH_MS && mayHavePodman(run);
+    if (isDue || podmanLog.histories.size > 0) await readJournal(run, 'podman', podmanLog, PODMAN_QUERY);
+    for (const program of programsAt(podmanLog.histories, clock.now()))
+      programs.push({ ...program, unit: runningUnits.find(({ unit }) => unit === program.unit)?.unit });
+    state.logs = logs;
+    return programs.toSorted((a, b) => a.name.localeCompare(b.name));
+  },
+});

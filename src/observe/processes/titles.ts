@@ -1,0 +1,218 @@
+/**
+ * Collects the status that programs put into their process titles, which every account may read. PostgreSQL shows its
+ * role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the results
+ * of the rules leave this file.
+ */
+
+import { instanceOfUnit } from '../../diagnose/signals/delays.ts';
+import { hopsByAwaitedInstance, waitStates } from '../../diagnose/signals/waits.ts';
+import { pause } from '../../lib/pause.ts';
+import type { ClusterHealth } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { assessmentOf } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { InternalFault, TitleReading, TitleRules } from '../../model/unit-internals.ts';
+import { isUp } from '../../model/unit-state.ts';
+import { defineCollector } from '../collect/collector.ts';
+import { linesOf } from '../collect/parts.ts';
+
+/** A rule must hold for this long, ms. Most lock waits are far shorter, and a standby reconnects every 5 s. */
+const LASTING_MS = 10_000;
+/** The time between two readings while no rule matches, and while one does, ms. */
+const IDLE_INTERVAL_MS = 10_000;
+const MATCHED_INTERVAL_MS = 2000;
+const TITLE_CHARS = 300;
+const CAPTURE_CHARS = 40;
+
+/** Lists the processes to which the rules apply. */
+export const titlesCommand = (watchedUnits: readonly { rules: Pick<TitleRules, 'program'> }[]) => {
+  const programs = new Set(watchedUnits.map(({ rules }) => rules.program));
+  return ['ps', '-ww', '-o', 'pid,etimes,unit:100,args', '-C', [...programs].join(',')];
+};
+
+type Process = { readonly pid: string; readonly unit: string; readonly title: string };
+
+/** Leaves out processes younger than a second, because a refused standby briefly has a WAL receiver at each attempt. */
+const parseProcesses = (stdout: string): readonly Process[] =>
+  linesOf(stdout).flatMap((line) => {
+    const [columns, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
+    return columns
+      ? { pid, unit, title: line.slice(columns.length, columns.length + TITLE_CHARS).trimEnd() }
+      : [];
+  });
+
+const matchTitles = (processes: readonly Process[], source: string) => {
+  const pattern = new RegExp(source, 'u');
+  return processes.flatMap(({ pid, title }) => {
+    const match = pattern.exec(title);
+    return match ? { pid, capture: sanitiseLine(match[1] ?? '', CAPTURE_CHARS) } : [];
+  });
+};
+
+type State = {
+  /** Since when each process has matched each pattern without a break, by our clock, ms. */
+  matchedSince: ReadonlyMap<string, number>;
+  readings: readonly TitleReading[];
+  /** The invocation ids of the units at the last reading, and when the next reading is due, monotonic ms. */
+  invocations: string;
+  dueMs: number;
+};
+
+type WatchedUnit = {
+  readonly unit: UnitFacts;
+  readonly rules: TitleRules;
+  /** Slow requests are traced to the unit. */
+  readonly delaysRequests: boolean;
+};
+
+/** The WAL segment that the server last archived, and the one that a replica waits for. */
+const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
+  const [written, awaited] = archive
+    ? [archive.written, archive.awaited].map((pattern) => matchTitles(processes, pattern)[0])
+    : [];
+  return {
+    ...(written && { writtenSegment: written.capture }),
+    ...(awaited && { awaitedSegment: awaited.capture }),
+  };
+};
+
+const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
+  const instance = instanceOfUnit(cluster, node, unit);
+  return (
+    instance !== undefined &&
+    hopsByAwaitedInstance(cluster).has(instance) &&
+    waitStates(cluster).get(instance)?.delay.isHarmful === true
+  );
+};
+
+/** A process whose title matches a pattern. `capture` is the pattern's first group. */
+type TimedMatch = { readonly pid: string; readonly capture: string; readonly sinceMs: number };
+
+/** The fault rules that match now. `track` returns the matches of a pattern, the longest-lasting first. */
+const matchFaultRules = (
+  { rules, delaysRequests }: WatchedUnit,
+  processes: readonly Process[],
+  track: (pattern: string) => readonly TimedMatch[],
+) =>
+  rules.faults.flatMap(
+    ({ has: pattern, with: companionPattern, excludes: excludingPattern, blocks, ...fault }) => {
+      if (excludingPattern !== undefined && matchTitles(processes, excludingPattern).length > 0) return [];
+      const [match, secondMatch] = track(pattern);
+      if (match === undefined) return [];
+      const companion = companionPattern === undefined ? match : track(companionPattern)[0];
+      // A rule with `blocks` needs evidence that clients are held up.
+      const isHarmful =
+        blocks === undefined || delaysRequests || (blocks === 'anybody' && secondMatch !== undefined);
+      if (companion === undefined || !isHarmful) return [];
+      return { fault, match, companion, sinceMs: Math.max(match.sinceMs, companion.sinceMs) };
+    },
+  );
+
+/** The first fault whose rule has matched for long enough, with the placeholders in its text filled in. */
+const lastingFault = (
+  candidates: ReturnType<typeof matchFaultRules>,
+  previousFault: InternalFault | undefined,
+  nowMs: number,
+): InternalFault | undefined => {
+  // A known fault continues while sessions time out and others take their place.
+  const candidate = candidates.find(({ fault, sinceMs }) =>
+    fault.kind === previousFault?.kind ? nowMs > sinceMs : nowMs - sinceMs >= LASTING_MS,
+  );
+  if (candidate === undefined) return undefined;
+  const { fault, match, companion, sinceMs } = candidate;
+  return {
+    ...fault,
+    means: fault.means
+      .replace('{match}', () => match.capture)
+      .replace('{other}', () => companion.capture)
+      .replace('{pid}', companion.pid),
+    sinceMs: fault.kind === previousFault?.kind ? previousFault.sinceMs : sinceMs,
+  };
+};
+
+/** Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match is too recent to count yet. */
+const applyRules = (
+  watchedUnits: readonly WatchedUnit[],
+  allProcesses: readonly Process[],
+  state: State,
+  nowMs: number,
+) => {
+  const matchedSince = new Map<string, number>();
+  const results = watchedUnits.map((watchedUnit) => {
+    const { rules } = watchedUnit;
+    const { unit, id = unit, invocation } = watchedUnit.unit;
+    const processes = allProcesses.filter((process) => process.unit === id);
+    const previous = state.readings.find(
+      (reading) => reading.unit === unit && reading.invocation === invocation,
+    );
+    const segments = segmentsIn(processes, rules);
+    const track = (pattern: string): readonly TimedMatch[] =>
+      matchTitles(processes, pattern)
+        .map((match) => {
+          // A replica that moves on to the next segment makes progress, so its matches begin anew.
+          const key = `${invocation} ${match.pid} ${pattern} ${segments.awaitedSegment}`;
+          const sinceMs = state.matchedSince.get(key) ?? nowMs;
+          matchedSince.set(key, sinceMs);
+          return { ...match, sinceMs };
+        })
+        .toSorted((a, b) => a.sinceMs - b.sinceMs);
+    const candidates = matchFaultRules(watchedUnit, processes, track);
+    const fault = lastingFault(candidates, previous?.fault, nowMs);
+    const role = rules.roles?.find(({ has }) => matchTitles(processes, has).length > 0)?.role;
+    const reading = { unit, invocation, ...segments, ...(role && { role }), ...(fault && { fault }) };
+    return { reading, isMatched: candidates.length > 0 };
+  });
+  state.matchedSince = matchedSince;
+  state.readings = results.map(({ reading }) => reading);
+  return {
+    isMatched: results.some(({ isMatched }) => isMatched),
+    isPending: results.some(({ isMatched, reading }) => isMatched && reading.fault === undefined),
+  };
+};
+
+export const titlesCollector = defineCollector({
+  name: 'titles',
+  blindSpot: { subject: 'roles and lock waits', hides: 'faults' },
+  // Most runs send no command.
+  everyMs: MATCHED_INTERVAL_MS,
+  // A match counts only after `LASTING_MS`, so slower polling would report a lock wait too late.
+  maySlowDown: ({ readings }) => readings.length === 0,
+  isDue: (_, previous) => previous === undefined,
+  // The risk of an action depends on which member is the primary now.
+  dueAt: ['plan', 'send'],
+  maxWaitMs: 5000,
+  keepsState: true,
+  newState: (): State => ({ matchedSince: new Map(), readings: [], invocations: '', dueMs: 0 }),
+  read: async ({ shell, clock, cluster, node, topology, snapshot, plans }, state) => {
+    const watchedUnits = (snapshot?.units ?? []).filter(isUp).flatMap((unit) => {
+      const rules = serviceByUnit(topology, unit.unit)?.titles;
+      const delaysRequests =
+        cluster !== undefined && causesHarmfulDelay(assessmentOf(cluster), node.name, unit);
+      return rules ? { unit, rules, delaysRequests } : [];
+    });
+    if (watchedUnits.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
+    const invocations = watchedUnits.map(({ unit }) => unit.invocation).join();
+    const isNewRun = invocations !== state.invocations;
+    if (!isNewRun && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
+    const isFirst = !cluster?.facts.titles.get(node.name)?.length;
+    const endMs = clock.monotonic() + LASTING_MS + MATCHED_INTERVAL_MS;
+    for (;;) {
+      const result = await shell.run(titlesCommand(watchedUnits), { isShared: true });
+      if (!result.ok) return undefined;
+      const { isMatched, isPending } = applyRules(
+        watchedUnits,
+        parseProcesses(result.stdout),
+        state,
+        clock.now(),
+      );
+      state.invocations = invocations;
+      // The processes of a new run may be too young to show its role.
+      state.dueMs = isMatched || isNewRun ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;
+      // A title has no timestamp, so the first reading is repeated until each match ends or has lasted long enough.
+      if (!isFirst || !isPending || clock.monotonic() > endMs || shell.signal.aborted) return state.readings;
+      await pause(MATCHED_INTERVAL_MS / 2, shell.signal);
+    }
+  },
+});

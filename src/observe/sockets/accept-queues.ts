@@ -1,0 +1,90 @@
+/** Collects the accept queues of a node's listening sockets. No command needs rights. */
+
+import { pause } from '../../lib/pause.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { AcceptQueue } from '../../model/traffic.ts';
+import { type CollectorRun, defineCollector } from '../collect/collector.ts';
+import type { Lines } from '../collect/parts.ts';
+import { ownerByName } from '../files/owner.ts';
+import { isPlainPath } from '../software/unit-files.ts';
+import { socketsIn } from './sockets.ts';
+import { ABANDONED_COMMAND, queueContentOf } from './unused-ports.ts';
+
+export const QUEUES_COMMAND = ['ss', '-H', '-n', '-l', '-t', '-x', '-e'];
+
+/** A busy server has a queue for brief moments. A queue counts as persistent if it is never empty for this long, ms. */
+const PERSISTENT_MS = { console: 6000, once: 3000 };
+const RESAMPLE_MS = 1000;
+const MAX_QUEUES = 16;
+
+type Queue = Omit<AcceptQueue, 'sinceMs'>;
+
+/** The listening sockets of these units with connections that wait to be accepted. */
+export const parseQueues = (lines: Lines, units: readonly UnitName[]): readonly Queue[] => {
+  const tcpQueues = socketsIn(lines.filter((line) => line.startsWith('tcp'))).map(
+    ({ unit, port, waiting }) => ({
+      // systemd holds the socket of a service that it starts on demand.
+      unit: unit?.replace(/\.socket$/u, '.service'),
+      socket: `${port}`,
+      length: waiting,
+    }),
+  );
+  const unixQueues = lines.flatMap((line) => {
+    const [, length, socket = ''] = /^u_(?:str|seq) +LISTEN +([1-9]\d{0,9}) +\d+ +(\S+)/u.exec(line) ?? [];
+    return isPlainPath(socket) ? { unit: ownerByName(socket, units), socket, length: Number(length) } : [];
+  });
+  return [...tcpQueues, ...unixQueues]
+    .flatMap(({ unit = '', ...queue }) =>
+      queue.length > 0 && units.includes(unit) ? { unit, ...queue } : [],
+    )
+    .slice(0, MAX_QUEUES);
+};
+
+/**
+ * Leaves out the queues that hold only the connections with which discovery has tested a port. A port with a health
+ * check is expected to accept connections, so there any waiting connection shows that the service hangs.
+ */
+const withoutProbes = async (queues: readonly Queue[], { shell, topology, node }: CollectorRun) => {
+  const isUnchecked = ({ unit, socket }: Queue): boolean =>
+    !socket.startsWith('/') &&
+    !serviceByUnit(topology, unit)?.checks.some(({ port }) => `${node.ports.get(port) ?? port}` === socket);
+  const lines = queues.some(isUnchecked) ? await shell.lines(ABANDONED_COMMAND) : undefined;
+  return queues.filter(
+    (queue) => !isUnchecked(queue) || queueContentOf(lines ?? [], Number(queue.socket)) !== 'probes',
+  );
+};
+
+export const queuesCollector = defineCollector({
+  name: 'queues',
+  blindSpot: { subject: 'accept queues', hides: 'faults' },
+  everyMs: 5000,
+  // A request that hangs is not logged, so where real requests arrive, a queue is the first sign of a stall.
+  maySlowDown: (nonEmptySince, cluster) => {
+    const traffic = [...(cluster?.facts.traffic.values() ?? [])].flat();
+    return nonEmptySince.size === 0 && !traffic.some(({ perSecond }) => perSecond > 0);
+  },
+  limits: { isShared: true },
+  keepsState: true,
+  /** By socket: since when its queue has never been seen empty. */
+  newState: () => new Map<string, number>(),
+  read: async (run, nonEmptySince) => {
+    const { shell, snapshot, clock, isOnce } = run;
+    const units = snapshot?.units.map(({ unit }) => unit) ?? [];
+    const minDurationMs = isOnce ? PERSISTENT_MS.once : PERSISTENT_MS.console;
+    while (units.length > 0 && !shell.signal.aborted) {
+      const lines = await shell.lines(QUEUES_COMMAND);
+      const nowMs = clock.now();
+      const queues = (await withoutProbes(parseQueues(lines ?? [], units), run)).map((queue) => ({
+        ...queue,
+        sinceMs: Math.min(nowMs, nonEmptySince.get(queue.socket) ?? nowMs),
+      }));
+      nonEmptySince.clear();
+      for (const { socket, sinceMs } of queues) nonEmptySince.set(socket, sinceMs);
+      const persistentQueues = queues.filter(({ sinceMs }) => nowMs - sinceMs >= minDurationMs);
+      if (persistentQueues.length > 0 || queues.length === 0) return persistentQueues;
+      await pause(RESAMPLE_MS, shell.signal);
+    }
+    return undefined;
+  },
+});

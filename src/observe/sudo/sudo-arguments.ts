@@ -1,0 +1,55 @@
+/**
+ * Redacts a command from sudo's log, so that it may be shown and recorded. Any argument may be a password, so one is
+ * kept only if it is on an allowlist here, or is in a position where the program accepts only a name. Pure.
+ */
+import { SYSTEM_FOLDER } from '../../model/text/random-tokens.ts';
+import { isPlainPath } from '../software/unit-files.ts';
+
+const MANAGERS = /^(?:systemctl|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild)$/u;
+const KILLERS = /^(?:p?kill|killall)$/u;
+const NETWORK_TOOLS = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|ip|tc)$/u;
+
+/** The names of units or packages follow these verbs. */
+const NAMING_VERB =
+  /^(?:(?:try-)?(?:reload-or-)?restart|start|stop|reload|kill|freeze|thaw|reset-failed|isolate|(?:en|dis)able|(?:un)?mask|edit|revert|(?:re)?install|remove|purge|(?:up|down)grade|update|refresh|(?:un)?hold)$/u;
+const OTHER_VERB =
+  /^(?:status|show|cat|is-[a-z]{1,12}|list-[a-z-]{1,16}|daemon-re(?:load|exec)|force-reload|reboot|soft-reboot|kexec|poweroff|halt|suspend|hibernate|rescue|emergency|default|(?:dist|full)-upgrade|autoremove|switch|boot|test)$/u;
+/** None of these takes a secret as its value. */
+const OPTION = /^(?:--|-[iqrsyPU]|--(?:now|no-block|force|runtime|yes|purge|rollback))$/u;
+const SIGNAL = /^(?:-?\d{1,7}|-?(?:SIG)?(?:HUP|INT|QUIT|ABRT|KILL|SEGV|TERM|STOP|CONT|USR[12]))$/u;
+const NETWORK_KEYWORD =
+  /^(?:add|del(?:ete)?|set|change|replace|insert|flush|link|addr(?:ess)?|route|rule(?:set)?|table|chain|qdisc|netem|dev|via|up|down|mtu|blackhole|inet|filter|input|output|forward|tcp|udp|icmp|[sd]port|[sd]addr|accept|allow|deny|drop|reject|--(?:[sd]port|reload)|-[ADFIPXdjpst])$/iu;
+/** A port, or an IPv4 address or network. */
+const PORT_OR_ADDRESS = /^(?:\d{1,5}(?:\/(?:tcp|udp))?|\d{1,3}(?:\.\d{1,3}){3}(?:\/\d\d?)?)$/u;
+const NAME = /^\w[\w.@*+-]{0,99}$/u;
+
+const allowlistFor = (program: string): readonly RegExp[] => {
+  if (MANAGERS.test(program) || program === 'service') return [NAMING_VERB, OTHER_VERB, OPTION];
+  if (KILLERS.test(program)) return [SIGNAL, OPTION];
+  return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_KEYWORD, PORT_OR_ADDRESS] : [];
+};
+
+/** Replaces each run of unsafe arguments with an ellipsis: "ip link set … down". `program` has no path. */
+export const withoutSecrets = (program: string, args: readonly string[]): string => {
+  const allowlist = allowlistFor(program);
+  const safeArgs: string[] = [];
+  const expectsName = (): boolean => {
+    // An unknown option may take any value.
+    if (safeArgs.includes('…')) return false;
+    if (program === 'service') return safeArgs.length === 0;
+    return (
+      KILLERS.test(program) || (MANAGERS.test(program) && safeArgs.some((token) => NAMING_VERB.test(token)))
+    );
+  };
+  for (const argument of args) {
+    const isPath = isPlainPath(argument) && SYSTEM_FOLDER.test(argument);
+    if (
+      isPath ||
+      allowlist.some((pattern) => pattern.test(argument)) ||
+      (NAME.test(argument) && expectsName())
+    )
+      safeArgs.push(argument);
+    else if (safeArgs.at(-1) !== '…') safeArgs.push('…');
+  }
+  return [program, ...safeArgs].join(' ');
+};

@@ -1,0 +1,183 @@
+/**
+ * The rows of the key table that change the cluster, after a confirmation. A verb is a kind of action, such as
+ * restart. A row's `enabled` returns true or the reason why the key is disabled, and a row without `chords` is only in
+ * the command palette.
+ */
+
+import { verbPhrase } from '../../../model/actions/action-name.ts';
+import { REBOOT } from '../../../model/actions/custom-command.ts';
+import type { Verb } from '../../../model/actions/verbs.ts';
+import { parseResourceRef } from '../../../model/resource-ref.ts';
+import type { PlanRequest } from '../../../model/rollout.ts';
+import { newCommandLine, withCommandLine } from '../../ad-hoc.ts';
+import { customCommandTargets, runCustomCommand } from '../../custom-commands.ts';
+import { withDialog } from '../../dialog.ts';
+import { MAIN_VIEWS } from '../../main-views.ts';
+import { maintenanceDialog } from '../../maintenance.ts';
+import { type StateChange, withPlanRequest } from '../../outcome.ts';
+import { rowVerb } from '../../resolve-target.ts';
+import { continuationRequest, requestFor, runningRollout } from '../../rollouts.ts';
+import { selectedSubject } from '../../rows.ts';
+import type { AppState } from '../../state.ts';
+import { mayRunTimerJob, timerJobRequest } from '../../unit-commands.ts';
+import { commandWithTarget, type KeyRow, LIST_VIEWS } from '../binding.ts';
+import { needsFix, needsTarget, shellDialog, stepRequest } from '../conditions.ts';
+
+const VIEWS_WITH_TARGETS = [...LIST_VIEWS, 'first-boot', 'detail'] as const;
+
+const requestPlan = (state: AppState, request: PlanRequest | undefined): StateChange =>
+  request === undefined ? state : withPlanRequest(state, request);
+
+/** Builds the row of a verb, which has no default key. The verb is disabled in read-only mode or without a target. */
+const verbKey = <const Name extends Verb>(command: Name, help: string): KeyRow<Name> => ({
+  chords: [],
+  command,
+  scopes: VIEWS_WITH_TARGETS,
+  title: verbPhrase(command),
+  help: `${help} Asks first.`,
+  risk: true,
+  enabled: (state) => needsTarget(state, command),
+  run: (state) => requestPlan(state, requestFor(state, command)),
+});
+
+/** On a node, a plain "restart" could be taken for a reboot. */
+const defaultActionTitle = (state: AppState): string => {
+  if (timerJobRequest(state)) return 'run now';
+  const phrase = verbPhrase(rowVerb(state));
+  return phrase === 'restart' && parseResourceRef(selectedSubject(state))?.kind === 'node'
+    ? 'restart services'
+    : phrase;
+};
+
+export const ACTION_KEYS = [
+  {
+    chords: ['F'],
+    command: 'fix',
+    scopes: [...MAIN_VIEWS, 'steps', 'impact', 'detail'],
+    title: 'fix',
+    help: 'Do all next steps that are proved safe, until nothing is down. Asks once, for all of them.',
+    risk: true,
+    footer: (state) => runningRollout(state) === undefined,
+    enabled: needsFix,
+    run: (state) => withPlanRequest(state, { verb: 'fix' }),
+  },
+  {
+    chords: ['r'],
+    command: 'act',
+    scopes: VIEWS_WITH_TARGETS,
+    title: 'restart',
+    help: 'Restart the selected row, or do what it needs instead: start, rerun, bring up or thaw it. On a timer: run its job now. The footer names the verb. Asks first.',
+    risk: true,
+    footer: true,
+    titleNow: defaultActionTitle,
+    enabled: (state) => mayRunTimerJob(state) ?? needsTarget(state, rowVerb(state)),
+    run: (state) => requestPlan(state, timerJobRequest(state) ?? requestFor(state, rowVerb(state))),
+  },
+  {
+    chords: ['enter'],
+    command: 'open',
+    scopes: ['steps'],
+    title: 'do it',
+    help: 'Show the commands of the selected step and ask whether to run them.',
+    risk: true,
+    footer: true,
+    ...commandWithTarget(stepRequest, withPlanRequest),
+  },
+] as const satisfies readonly KeyRow[];
+
+/** Less frequent actions, most of them only in the palette. */
+export const RARE_ACTION_KEYS = [
+  verbKey(
+    'restart',
+    'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services.',
+  ),
+  verbKey('rerun', 'Run a first-boot step, or the job of a timer, again.'),
+  verbKey('bring-up', 'Start every service that should run on this node and is down.'),
+  verbKey(
+    'start',
+    'Start the selected service or step, or all services of the node that are down. Clears their failed state first.',
+  ),
+  verbKey(
+    'stop',
+    'Stop the selected service, or all services of the node, and every service that requires them.',
+  ),
+  verbKey(
+    'reset-failed',
+    'Clear the failed state of the selected service or step, or of the whole node (systemctl reset-failed).',
+  ),
+  verbKey(
+    'reload',
+    'Let the selected service read its configuration again. On the row of a service: all its nodes, one at a time, until one fails.',
+  ),
+  verbKey('kill', 'End all processes of the selected service with SIGKILL.'),
+  verbKey('thaw', 'Let the selected service go on, if it is frozen or suspended.'),
+  verbKey(
+    'daemon-reload',
+    'Let systemd read its unit files again, on the selected node or on the nodes of the selected service.',
+  ),
+  {
+    chords: [],
+    command: 'reboot',
+    scopes: [...LIST_VIEWS, 'detail'],
+    title: 'reboot',
+    help: 'Reboot the selected or marked nodes, one at a time. Each node must be healthy again before the next one reboots. Asks first.',
+    risk: true,
+    ...commandWithTarget(
+      (state) => (customCommandTargets(state, REBOOT).length > 0 ? {} : 'select a node or a service first'),
+      (state) => runCustomCommand(state, REBOOT, customCommandTargets(state, REBOOT)),
+    ),
+  },
+  {
+    chords: [],
+    command: 'reboot-all',
+    scopes: ['view'],
+    title: 'reboot all nodes in turn',
+    help: 'Reboot every node, one at a time, and the leaders last. Asks first.',
+    risk: true,
+    when: ({ inventory }) => inventory.nodes.length > 1,
+    run: (state) =>
+      runCustomCommand(
+        state,
+        REBOOT,
+        state.inventory.nodes.map(({ name }) => ({ kind: 'node', node: name })),
+      ),
+  },
+  {
+    chords: [],
+    command: 'shell',
+    scopes: [...VIEWS_WITH_TARGETS, 'steps', 'what-if'],
+    title: 'shell',
+    help: 'Open a shell on this node; exit returns here. Asks first.',
+    risk: true,
+    ...commandWithTarget(shellDialog, withDialog),
+  },
+  {
+    chords: ['!'],
+    command: 'run-command',
+    scopes: [...LIST_VIEWS, 'detail'],
+    title: 'run a command',
+    help: 'Type a shell command, run it on the marked nodes or on those of the selected row, and group equal output. Asks first.',
+    risk: true,
+    footer: ({ ui }) => ui.marks.size > 0,
+    ...commandWithTarget(newCommandLine, withCommandLine),
+  },
+  {
+    chords: [],
+    command: 'maintenance',
+    scopes: ['tree', 'nodes', 'steps', 'detail'],
+    title: 'maintenance',
+    help: 'Begin maintenance on the selected node or service, or acknowledge its failure: it sends no notifications for an hour, or for the time that you type. If it is in maintenance, end that. Asks first.',
+    risk: true,
+    ...commandWithTarget(maintenanceDialog, withDialog),
+  },
+  {
+    chords: [],
+    command: 'continue-rollout',
+    scopes: ['view'],
+    title: 'continue rollout',
+    help: 'Run the remaining steps of a rollout that was interrupted because its console closed. Asks first.',
+    risk: true,
+    when: ({ interrupted }) => interrupted !== undefined,
+    ...commandWithTarget(continuationRequest, withPlanRequest),
+  },
+] as const satisfies readonly KeyRow[];

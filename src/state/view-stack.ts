@@ -1,0 +1,101 @@
+/** Manages the views: how they open and close, and where the cursor was in each. */
+
+import { isBootOver } from '../model/unit-state.ts';
+import { acknowledgeAllResults, acknowledgeSelectedResult, openRollouts, rolloutRowId } from './actions.ts';
+import { bootToggleChange } from './boot.ts';
+import { moveColumn, selectId } from './move.ts';
+import { pushView, withoutTop, withTopView, withUi } from './outcome.ts';
+import { selectedGroup, selectedRollout, selectedRow, selectedSubject } from './rows.ts';
+import {
+  type AppState,
+  type DisplayedData,
+  frameOf,
+  isPage,
+  topFrame,
+  type Ui,
+  type ViewId,
+} from './state.ts';
+
+/** Opens the page of the selected row, or toggles the row if it is a group of nodes. */
+export const openSelectedRow = (state: AppState): AppState => {
+  if (selectedRollout(state) !== undefined) return pushView(state, frameOf('action', selectedRow(state)));
+  const group = selectedGroup(state);
+  if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
+  const subject = selectedSubject(state);
+  return subject === undefined ? state : pushView(state, frameOf('detail', subject));
+};
+
+/** In the first-boot view nodes unfold; services and steps open as a page. */
+export const toggleBootRow = (state: AppState): AppState => {
+  const change = bootToggleChange(state, selectedRow(state));
+  return change === undefined ? openSelectedRow(state) : withUi(state, change);
+};
+
+/** Opens the help at its card of keys, or closes it. */
+export const toggleHelp = (state: AppState): AppState =>
+  topFrame(state.ui).view === 'help'
+    ? stepBack(state)
+    : pushView(withUi(state, { helpInFull: false }), frameOf('help'));
+
+/** Restores the default order of the view on the screen. */
+export const resetSort = (state: AppState): AppState =>
+  topFrame(state.ui).sort === undefined
+    ? state
+    : withTopView(state, { sort: undefined, anchor: undefined, scroll: 0 });
+
+/**
+ * Goes one step back by closing the top view. On the home view, it does the first of these that applies: acknowledge
+ * ended actions, clear the marks, clear the filter, reset the order, or let the cursor follow the cause again.
+ */
+export const stepBack = (before: AppState): AppState => {
+  const [home, ...upperViews] = before.ui.stack;
+  const topView = upperViews.at(-1);
+  const state = topView === undefined ? acknowledgeAllResults(before) : acknowledgeSelectedResult(before);
+  // On one host, the tree is not the home view.
+  const isFilteredTree = topView?.view === 'tree' && state.ui.filter.text !== '';
+  if (topView !== undefined && !isFilteredTree) return withStack(state, withoutTop(state.ui));
+  if (state !== before) return state;
+  if (state.ui.marks.size > 0) return withUi(state, { marks: new Set() });
+  if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
+  if (home.sort !== undefined) return resetSort(state);
+  // In the past, the key returns to the present instead.
+  if (home.anchor === undefined || state.mode.source === 'past') return state;
+  return withUi(state, { stack: [{ ...home, anchor: undefined }] });
+};
+
+const rememberedViews = (ui: Ui): Ui['remembered'] => {
+  const frames = new Map(ui.remembered);
+  for (const frame of ui.stack) {
+    if (!isPage(frame.view)) frames.set(frame.view, frame);
+  }
+  return frames;
+};
+
+/** Replaces the stack. The units view has a separate filter, so entering or leaving that view swaps the filters. */
+const withStack = (state: AppState, stack: Ui['stack']): AppState => {
+  const { ui } = state;
+  const showsUnits = (frames: Ui['stack']) => frames.findLast(({ view }) => !isPage(view))?.view === 'units';
+  const swappedFilters = { filter: { text: ui.otherFilter, editing: false }, otherFilter: ui.filter.text };
+  const filters = showsUnits(stack) !== showsUnits(ui.stack) && swappedFilters;
+  return withUi(state, { stack, remembered: rememberedViews(ui), pageLines: 0, ...filters });
+};
+
+/** Switches to a view, with the cursor where it was last. Closes all other views except the home view. */
+export const showView = (before: AppState, view: ViewId): AppState => {
+  const state = acknowledgeSelectedResult(before);
+  const home = state.ui.stack[0];
+  const frame = rememberedViews(state.ui).get(view) ?? frameOf(view);
+  return withStack(state, view === home.view ? [home] : [home, frame]);
+};
+
+/** Opens the events at the action that runs, or whose end is unread, if there is one. */
+export const showEvents = (state: AppState): AppState => {
+  const opened = showView(state, 'events');
+  const [rollout] = openRollouts(opened);
+  return rollout === undefined ? opened : selectId(opened, rolloutRowId(rollout));
+};
+
+/** True if a node is booting or has an unfinished first-boot step, other than one that waits for a failed unit. */
+export const hasUnfinishedBoot = ({ facts, cluster }: DisplayedData): boolean =>
+  [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
+  [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'));

@@ -1,0 +1,33 @@
+/** Sums up a rollout in one line, for the status bar and the title of its page. */
+
+import { actionCountText, rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
+import { singleActionOf } from '../../model/actions/rollouts.ts';
+import type { Rollout } from '../../model/rollout.ts';
+import { formatProgress } from '../../model/text/durations.ts';
+import { openRollouts } from '../../state/actions.ts';
+import { selectedRollout } from '../../state/rows.ts';
+import type { AppState } from '../../state/state.ts';
+import { rolloutTone, rolloutVerdict } from '../verdict-labels.ts';
+
+/** Returns "0:24 of about 0:30" for a single action, or "1 of 3 done" for several steps; empty if there is no progress to show. */
+const progressText = (rollout: Rollout, nowMs: number): string => {
+  const { plan, state, startedAtMs } = rollout;
+  const singleAction = singleActionOf(rollout);
+  if (state === 'done' || singleAction?.phase === 'waiting') return '';
+  if (singleAction === undefined) return actionCountText(rollout);
+  return formatProgress(nowMs - startedAtMs, plan.expectedMs);
+};
+
+/** `words` says what the rollout does now or how it ended, and `tone` is the colour of that text. */
+export const summarizeRollout = (rollout: Rollout, nowMs: number) => ({
+  verdict: rolloutVerdict(rollout),
+  name: rolloutName(rollout.plan),
+  progress: progressText(rollout, nowMs),
+  message: rolloutText(rollout),
+  tone: rolloutTone(rollout),
+  endedAtMs: rollout.endedAtMs,
+});
+
+/** Whether a rollout runs or has an unacknowledged result, other than the one whose details are on the screen. */
+export const hasActionStatus = (state: AppState): boolean =>
+  openRollouts(state).some((rollout) => rollout !== selectedRollout(state));

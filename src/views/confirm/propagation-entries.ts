@@ -1,0 +1,120 @@
+/**
+ * Builds the lines of the confirmation about side effects: the units to which systemd propagates the stop or start of
+ * an action's target, and the units that stay down.
+ */
+
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { singlePlanOf } from '../../model/actions/rollouts.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { RolloutPlan } from '../../model/rollout.ts';
+import type { Topology } from '../../model/topology.ts';
+import { type Detail, type Entry, expectedDurationSentence, optionalEntry, unitsText } from './entry.ts';
+
+type FormatUnits = (units: readonly string[]) => string;
+
+/** "flaredb and iam restart", "iam stops". */
+const unitsWithVerb = (units: readonly string[], verb: string, formatUnits: FormatUnits): string =>
+  `${formatUnits(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
+
+const sideEffectEntries = (
+  plan: Plan,
+  units: readonly string[],
+  verb: string,
+  formatUnits: FormatUnits,
+): readonly Entry[] => {
+  // The sentences about side effects may name other units.
+  const noEffectText =
+    plan.effects === undefined ? 'No other units are affected' : 'Only the units named below are affected';
+  const duration = verbs[plan.verb].leavesDown ? '' : expectedDurationSentence(plan);
+  const effect = units.length === 0 ? noEffectText : `${unitsWithVerb(units, verb, formatUnits)}, too`;
+  return optionalEntry('effect', `${effect}.${duration}`);
+};
+
+/** Lists the dependants that are down and that the action does not start. */
+const leftStoppedEntries = ({ leavesStopped, verb }: Plan, formatUnits: FormatUnits): readonly Entry[] => {
+  const advice = verb === 'restart' ? 'start them next' : 'bring up the node next';
+  return leavesStopped.length === 0
+    ? []
+    : optionalEntry('leaves', `${formatUnits(leavesStopped)} stopped: ${advice}`, 'degraded');
+};
+
+/** A stop ends when its units are down: starting them again takes another action. */
+const undoText = ({ propagatesTo, target, unit, hazards, effects }: Plan): string => {
+  if (target.kind === 'node') return `bring up ${target.node}`;
+  if (propagatesTo.length > 0) return `bring up ${target.node}, or start only ${unitLabel(unit)}`;
+  // A hazard or an effect may say that something starts it again.
+  return (hazards ?? effects) ? 'start it' : 'start it: it does not start by itself';
+};
+
+const CONSEQUENCES = {
+  'reset-failed': 'you can start it again: it does not start by itself',
+  reload: 'it reads its configuration again, and may exit if that is invalid',
+  'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
+  thaw: 'its processes continue where they were stopped; nothing restarts',
+  kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
+} as const;
+
+const effectOnDependants = (verb: RolloutPlan['verb']): string => {
+  if (verb === 'kill') return 'may stop';
+  return verb === 'stop' ? 'stop' : 'restart';
+};
+
+/** Returns the entries that say which other units stop or start, and which stay down. */
+export const propagationEntries = (
+  rollout: RolloutPlan,
+  topology: Topology,
+  detail: Detail,
+): readonly Entry[] => {
+  const formatUnits: FormatUnits = (units) => unitsText(units, topology, detail);
+  const plan = singlePlanOf(rollout);
+  if (rollout.customCommand?.reboots)
+    return optionalEntry('effect', 'Everything on a node stops while it reboots.');
+  if (plan === undefined) {
+    const units = [...new Set(rollout.steps.flatMap((step) => step.plan.propagatesTo))];
+    const effect = effectOnDependants(rollout.verb);
+    return units.length === 0
+      ? []
+      : optionalEntry('effect', `${unitsWithVerb(units, effect, formatUnits)}, too.`);
+  }
+  const { verb, propagatesTo, starts } = plan;
+  switch (verb) {
+    case 'restart':
+    case 'rerun': {
+      // If the rerun unit fails again, systemd does not start the units that require it.
+      const isRisky = verb === 'rerun' && propagatesTo.length > 0;
+      const failureEffect = `${unitsWithVerb(propagatesTo, 'stay', formatUnits)} stopped until you bring up the node`;
+      return [
+        ...sideEffectEntries(plan, propagatesTo, 'restart', formatUnits),
+        ...(isRisky ? optionalEntry('if it fails', failureEffect) : []),
+        ...leftStoppedEntries(plan, formatUnits),
+      ];
+    }
+    case 'run':
+      return optionalEntry(
+        'counts as',
+        `a restart of ${plan.target.kind === 'node' ? 'the whole node' : formatUnits([...plan.units, ...propagatesTo])}`,
+      );
+    case 'stop':
+      return [
+        ...sideEffectEntries(plan, propagatesTo, 'stop', formatUnits),
+        ...optionalEntry('to undo', undoText(plan)),
+      ];
+    case 'start':
+      return [
+        ...sideEffectEntries(plan, starts, 'start', formatUnits),
+        ...leftStoppedEntries(plan, formatUnits),
+      ];
+    case 'kill':
+      return [
+        ...optionalEntry('then', CONSEQUENCES.kill),
+        ...sideEffectEntries(plan, propagatesTo, 'may stop', formatUnits),
+      ];
+    case 'bring-up':
+      return starts.length === 0
+        ? []
+        : optionalEntry('starts', `${formatUnits(starts)}.${expectedDurationSentence(plan)}`);
+    default:
+      return optionalEntry('then', CONSEQUENCES[verb]);
+  }
+};

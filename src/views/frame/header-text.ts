@@ -1,0 +1,103 @@
+/** Computes the texts of the header's first row, and the figures beside a healthy verdict. Pure. */
+
+import type { FleetReport } from '../../diagnose/fleet/headline.ts';
+import { outdatedAfterMs } from '../../diagnose/health/outdated-responses.ts';
+import { frontTraffic } from '../../diagnose/signals/requests.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import { formatAge, formatClock, formatDateTime, formatLatency } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { formatRate, formatShare } from '../../model/text/quantities.ts';
+import { fastestPollIntervalMs } from '../../model/topology/check-schedule.ts';
+import { displayedCluster } from '../../state/derived.ts';
+import { aggregateFigures, instanceFiguresOf } from '../../state/figures.ts';
+import { type AppState, displayedData, isOneHost } from '../../state/state.ts';
+import { clip, width } from '../text.ts';
+
+type TonedText = readonly [text: string, tone: Tone];
+
+/** Data older than this many intervals is not called live. */
+const LIVE_INTERVALS = 3;
+/** Blanks between the parts of the first row. */
+export const TITLE_GAP = 2;
+
+/** Returns the flags that affect how keys and numbers must be read, such as PAUSED and READ-ONLY. */
+const flagsOf = (state: AppState, showsHostNote: boolean): readonly TonedText[] => {
+  const { headline, insecure } = displayedData(state).cluster;
+  const isPast = state.mode.source === 'past';
+  const flags: TonedText[] = [];
+  // The flag is only the first clause, such as "Local host is too busy", for a header without room for the whole note.
+  const hostProblem = showsHostNote ? undefined : headline.localProblem?.split(/[:,]/u)[0];
+  if (hostProblem !== undefined) flags.push([hostProblem, 'flag']);
+  if (state.pausedData !== undefined)
+    flags.push(
+      isPast ? ['PAUSED', 'flag'] : [`PAUSED ${formatAge(state.nowMs - state.pausedData.nowMs)}`, 'alarm'],
+    );
+  if (insecure) flags.push(['INSECURE TLS', 'alarm']);
+  if (state.mode.readOnly && !isPast) flags.push(['READ-ONLY', 'flag']);
+  if (state.mode.source === 'demo' && state.inventory.cluster !== 'demo') flags.push(['DEMO', 'flag']);
+  return flags;
+};
+
+const fleetAge = ({ dataMs, queryFailure }: FleetReport, nowMs: number): TonedText =>
+  dataMs === undefined
+    ? ['no data yet', 'faint']
+    : [`Prometheus ${formatAge(nowMs - dataMs)} ago`, queryFailure === undefined ? 'plain' : 'down'];
+
+/** The newest data is called "live" only while it is young enough to support every verdict. */
+const dataAgeLabel = (state: AppState): TonedText => {
+  if (state.fleet !== undefined) return fleetAge(state.fleet, state.nowMs);
+  const { dataAgeMs, oldestOutdatedAgeMs } = state.cluster;
+  if (dataAgeMs === undefined) return ['no data yet', 'faint'];
+  const isSshWatched = state.inventory.nodes.some(({ ssh }) => ssh !== undefined);
+  const signalIntervalMs = fastestPollIntervalMs(state.topology, state.options, isSshWatched);
+  const liveMs =
+    state.options.lag === undefined ? LIVE_INTERVALS * signalIntervalMs : outdatedAfterMs(signalIntervalMs);
+  return oldestOutdatedAgeMs === undefined && dataAgeMs <= liveMs
+    ? ['live', 'faint']
+    : [`stale ${formatAge(oldestOutdatedAgeMs ?? dataAgeMs)}`, 'down'];
+};
+
+/** The time and the age of the data or, for a recording, the moment on the screen. */
+export const headerTimeOf = (state: AppState): readonly TonedText[] =>
+  state.mode.source === 'past'
+    ? [[` PAST ${formatDateTime(state.nowMs, state.timeZone)} `, 'past']]
+    : [[formatClock(state.nowMs, state.timeZone), 'faint'], dataAgeLabel(state)];
+
+const columnsOf = (...texts: readonly string[]): number =>
+  texts.reduce((sum, text) => sum + width(text) + TITLE_GAP, 0);
+
+/**
+ * The left side of a first row of `columns` columns: the space for the banner, and the texts after it. Flexbox knows
+ * no order of importance, so this decides it: the flags and the time stay, then the banner, the name, and the size.
+ */
+export const headerTitleOf = (state: AppState, columns: number, showsHostNote: boolean) => {
+  const { banner } = state.mode;
+  const { cluster: name, nodes } = state.inventory;
+  const sizeText =
+    (isOneHost(state) && nodes[0]?.name) || plural(state.fleet?.fleet?.nodes ?? nodes.length, 'node');
+  const flags = flagsOf(state, showsHostNote);
+  const bannerColumns = columns - 2 - columnsOf(...[...flags, ...headerTimeOf(state)].map(([text]) => text));
+  const freeColumns = bannerColumns - (banner === undefined ? 0 : columnsOf(`[${banner}]`)) + TITLE_GAP;
+  const hasOnlyName = flags.length === 0 && banner === undefined;
+  const texts: TonedText[] = [];
+  if (hasOnlyName || columnsOf(name) <= freeColumns)
+    texts.push([clip(name, freeColumns - TITLE_GAP), 'strong']);
+  if (sizeText !== name && columnsOf(name, sizeText) <= freeColumns) texts.push([sizeText, 'plain']);
+  return { bannerColumns, texts: [...texts, ...flags] };
+};
+
+/** The figures of the service that users call, as its row in the tree has them. Empty without an access log. */
+export const trafficFigures = (state: AppState): readonly string[] => {
+  const figures = instanceFiguresOf(state);
+  const frontInstances = frontTraffic(displayedCluster(state))?.all ?? [];
+  const {
+    requests,
+    errors = 0,
+    p95,
+  } = aggregateFigures(frontInstances.flatMap(({ instance }) => figures.get(instance.id) ?? []));
+  if (requests === undefined) return [];
+  const rate = `${formatRate(requests)} req/s`;
+  return requests === 0
+    ? [rate]
+    : [rate, `${formatShare(errors)} errors`, ...(p95 === undefined ? [] : [`p95 ${formatLatency(p95)}`])];
+};

@@ -1,0 +1,53 @@
+/** Formats log lines for all views: their colour, their time, and notes on the node's clock. */
+
+import type { Tone } from '../hooks/screen/theme.ts';
+import { skewMsOf } from '../logs/align-clocks.ts';
+import { ERROR, WARNING } from '../logs/log-types.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { LogLine } from '../model/observation.ts';
+import { formatAge, formatClock } from '../model/text/durations.ts';
+import { wallMs } from '../model/text/time-zone.ts';
+import { type AppState, displayedData } from '../state/state.ts';
+
+/** Only errors and warnings are coloured. */
+export const logTone = ({ priority }: LogLine): Tone => {
+  if (priority <= ERROR) return 'down';
+  return priority === WARNING ? 'degraded' : 'plain';
+};
+
+/** In the operator's time zone: "14:02:31", or "20 Nov 14:02:31" if it is not of today. */
+export const logTime = (state: AppState, { atMs }: Pick<LogLine, 'atMs'>): string => {
+  const dayOf = (ms: number): string => new Date(wallMs(ms, state.timeZone)).toUTCString().slice(5, 16);
+  const clock = formatClock(atMs, state.timeZone);
+  return dayOf(atMs) === dayOf(displayedData(state).nowMs) ? clock : `${dayOf(atMs).slice(0, 6)} ${clock}`;
+};
+
+/** Rounds a clock offset to seconds or minutes, because the latency of the poll makes it slightly inexact. */
+const roundedMs = (ms: number): number => {
+  const stepMs = ms < 60_000 ? 1000 : 60_000;
+  return Math.round(ms / stepMs) * stepMs;
+};
+
+/** A note about a node's log, which is shown above its lines. */
+export type LogNote = {
+  readonly subject: string;
+  readonly message: string;
+  readonly tone: 'degraded' | 'faint';
+};
+
+/** "2 h ahead". */
+export const skewText = (skewMs: number): string =>
+  `${formatAge(roundedMs(Math.abs(skewMs)))} ${skewMs > 0 ? 'ahead' : 'behind'}`;
+
+/** A note if the node's clock differs from ours; empty if it is right. */
+export const clockNotes = (node: NodeName, skewMs: number): readonly LogNote[] => {
+  if (skewMs === 0) return [];
+  const message = `its clock is ${skewText(skewMs)}${skewMs > 0 ? ' of' : ''} this host's; the sort order allows for that`;
+  return [{ subject: node, message, tone: 'faint' }];
+};
+
+/** How far the clock of the node's journal is ahead of ours, ms. */
+export const logSkewMs = (state: AppState, node: NodeName): number => {
+  const { pushed, units } = displayedData(state).facts;
+  return skewMsOf(pushed.get(node)?.wall, units.get(node));
+};

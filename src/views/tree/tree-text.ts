@@ -1,0 +1,176 @@
+/** Builds the texts and the guide lines of the rows in the tree of services. Pure. */
+
+import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
+import type { Theme, Tone } from '../../hooks/screen/theme.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
+import type {
+  Cluster,
+  ClusterFacts,
+  InstanceState,
+  LevelState,
+  ServiceState,
+  Verdict,
+} from '../../model/cluster.ts';
+import { hasSubject, stepSubject } from '../../model/finding.ts';
+import { unitOn } from '../../model/lookup.ts';
+import { nodeRanges } from '../../model/text/name-lists.ts';
+import { isHardDependency, isPortOnly, isSystemOrJob } from '../../model/topology/graph.ts';
+import { SYSTEM_LEVEL } from '../../model/topology.ts';
+import { isStartDone, isUp, phaseOf } from '../../model/unit-state.ts';
+import { roleText } from '../../state/roles.ts';
+import type { AppState } from '../../state/state.ts';
+import type { ServiceRow, TreeRow } from '../../state/tree/rows.ts';
+import { NEEDS_RESTART, needsRestart } from '../../state/versions.ts';
+import { clipAtClause, width } from '../text.ts';
+import { displayedVerdict, WORST_FIRST } from '../verdict-labels.ts';
+
+/** Returns the tone of a verdict in the tree. Blocked and unknown are plain here, because no problem may be faint. */
+export const toneOf = (verdict: Verdict): Tone =>
+  verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
+
+/** The level of the operating system is listed last, so its number would confuse and is omitted. */
+export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
+  number === SYSTEM_LEVEL ? title : `Level ${number}${title && separator}${title}`;
+
+/** Verdicts are padded to this width, so that the reasons are aligned. */
+const VERDICT_COLUMNS = 8;
+
+/** The text of the STATE column. "no quorum: 1 of 3" is enough on its own; "blocked  by chainfire" needs both parts. */
+export const stateText = ({
+  verdict,
+  reason,
+  quorum,
+}: Pick<ServiceState, 'verdict' | 'reason' | 'quorum'>): string => {
+  if (reason === undefined) return verdict;
+  if (verdict === 'ok' && quorum?.leader !== undefined) return `ok, leader ${quorum.leader}`;
+  if (reason.kind === 'lost-with') return shortText(reason);
+  if (verdict === 'ok' || reason.kind === 'no-quorum') return reasonText(reason);
+  return `${verdict.padEnd(VERDICT_COLUMNS)} ${reasonText(reason)}`;
+};
+
+/** "primary on node03"; undefined unless a replicated database has exactly one, and nothing else needs saying. */
+const primaryText = ({ topology }: AppState, { state, instances }: ServiceRow): string | undefined => {
+  const [primary, secondPrimary] = instances.filter((instance) => roleText(topology, instance) === 'primary');
+  const hasOtherReason = state.reason !== undefined && state.quorum === undefined;
+  return primary && !secondPrimary && instances.length > 1 && !hasOtherReason
+    ? `primary on ${primary.node}`
+    : undefined;
+};
+
+/** The state of a healthy service. An open port is weak evidence of health, so the row says if there is no other. */
+const healthyText = (app: AppState, row: ServiceRow): string => {
+  const primary = primaryText(app, row);
+  if (row.instances.some((instance) => needsRestart(app, instance)))
+    return primary ? `${NEEDS_RESTART}, ${primary}` : NEEDS_RESTART;
+  return `${primary ?? stateText(row.state)}${isPortOnly(row.service) ? ', port only' : ''}`;
+};
+
+/** The STATE column of a service. A reason that does not fit is replaced by its short form before it is clipped. */
+export const serviceStateText = (app: AppState, row: ServiceRow, columns: number): string => {
+  const { verdict, reason } = row.state;
+  if (verdict === 'ok') return clipAtClause(healthyText(app, row), columns);
+  const full = stateText(row.state);
+  const short = `${verdict}: ${shortText(reason)}`;
+  const firstClause = short.replace(/, .*/u, '');
+  return [full, short, firstClause].find((text) => width(text) <= columns) ?? clipAtClause(full, columns);
+};
+
+/** The number of an unnamed level, which stands before its first service. */
+export const levelNumberText = (row: TreeRow): string =>
+  row.kind === 'service' && (row.prefix[0] === 'first' || row.prefix[0] === 'only')
+    ? `${row.service.level}`
+    : '';
+
+/** The text after the verdict of an instance: its role, its reason, and a pending restart. */
+export const instanceText = (state: AppState, instance: InstanceState): string =>
+  [
+    roleText(state.topology, instance),
+    reasonText(instance.reason),
+    needsRestart(state, instance) && NEEDS_RESTART,
+  ]
+    .filter(Boolean)
+    .join(', ');
+
+/**
+ * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says whether
+ * a node counts its own or those of the cluster.
+ */
+const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): string =>
+  service.checks
+    .flatMap((check) => fieldsOf(check).map((field) => ({ ...field, check: check.id })))
+    .flatMap(({ name, unit, check }) => {
+      if (unit === undefined) return [];
+      const numbers = instances
+        .flatMap(({ verdict, checks }) =>
+          verdict === 'ok' ? checks.filter((one) => one.name === check) : [],
+        )
+        .map(({ id }) => responseValues(facts.checks.get(id)?.lastOk?.response)?.[name])
+        .filter((value) => typeof value === 'number');
+      const range = new Set([Math.min(...numbers), Math.max(...numbers)]);
+      return numbers.length === 0 ? [] : [`${[...range].join('–')} ${unit}${range.size > 1 ? '/node' : ''}`];
+    })
+    .join(', ');
+
+/** Returns the text after the state: the service's further dependencies, or else its reported numbers if they fit. */
+export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
+  const names = row.also
+    .map((dependency) => `${isHardDependency(dependency) ? 'needs' : 'wants'} ${dependency.service}`)
+    .join(', ');
+  // Less space than this would show little more than the ellipsis.
+  if (names !== '') return columns < width('wants …') ? '' : names;
+  const hasNoCheck = row.service.checks.length === 0 && !isSystemOrJob(row.service);
+  const note = hasNoCheck ? 'systemd only' : reportedText(row, facts);
+  const visibleNote = row.state.verdict === 'ok' ? note : '';
+  return width(visibleNote) <= columns ? visibleNote : '';
+};
+
+type Group = { readonly verdict: Verdict; readonly message: string };
+
+/** For many nodes: the exceptions in ranges, worst first, then the number of the healthy ones. */
+export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster): readonly Group[] => {
+  const groups = Map.groupBy(instances, (instance) => displayedVerdict(instance, cluster));
+  return WORST_FIRST.flatMap((verdict): Group[] => {
+    const nodes = groups.get(verdict)?.map(({ node }) => node);
+    if (nodes === undefined) return [];
+    const isAll = groups.size === 1 && (nodes.length > 1 || verdict === 'ok');
+    if (isAll) return [{ verdict, message: `all ${nodes.length}` }];
+    return [{ verdict, message: verdict === 'ok' ? `${nodes.length} ok` : nodeRanges(nodes) }];
+  });
+};
+
+/** Returns a row's guide lines and fold mark. In the dependency tree, the line shows a hard or soft dependency. */
+export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
+  const { top, tee, end, down, hard, soft } = symbols.branch;
+  const edge = row.kind === 'service' ? row.edge : undefined;
+  let connector = symbols.rule;
+  if (edge !== undefined) connector = isHardDependency({ by: edge }) ? hard : soft;
+  const guides = {
+    first: `${top}${connector}`,
+    only: `${connector}${connector}`,
+    tee: `${tee}${connector}`,
+    corner: `${end}${connector}`,
+    line: `${down} `,
+    blank: '  ',
+  };
+  const isOnBranch = !['line', 'blank'].includes(row.prefix.at(-1) ?? 'blank');
+  const leafMark = isOnBranch ? connector : ' ';
+  const foldMark = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : leafMark;
+  return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : foldMark}`;
+};
+
+/** Returns the verdict and the text of a step's row. The text is the step's own error message if there is one. */
+export const stepStatus = (
+  { step, node, state }: Extract<TreeRow, { kind: 'step' }>,
+  cluster: Cluster,
+): { readonly verdict: Verdict; readonly message: string } => {
+  if (state?.state === 'held')
+    return { verdict: 'blocked', message: `waits for ${unitLabel(state.by ?? '')}` };
+  const log = cluster.causes.find((cause) => hasSubject(cause, stepSubject(step, node)))?.log;
+  const verdict = state?.state === 'late' ? 'late' : 'down';
+  if (state !== undefined) return { verdict, message: log ?? reasonText(state.reason) };
+  const unit = cluster.nodes.get(node)?.reachable ? unitOn(cluster, node, step.unit) : undefined;
+  if (unit && (isUp(unit) || isStartDone(unit))) return { verdict: 'ok', message: 'done' };
+  if (unit && phaseOf(unit) === 'starting') return { verdict: 'starting', message: 'running' };
+  return { verdict: 'unknown', message: unit ? 'not done' : 'no data' };
+};
