@@ -27,12 +27,12 @@ export const pollVisibleProcesses = (app: App): (() => void) => {
     let counters: Counters | undefined;
     for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = PAUSE_MS) {
       const connection = isSshUp(store.getState(), node) ? app.connections?.connection(node) : undefined;
-      const result = await (connection
+      const reading = await (connection
         ? readActivity(shellOn(lowPriority(connection), { signal }), counters)
         : 'no ssh connection');
       if (signal.aborted) return;
-      counters = typeof result === 'string' ? undefined : result.counters;
-      activityByNode.set(node, typeof result === 'string' ? result : result.activity);
+      counters = typeof reading === 'string' ? undefined : reading.counters;
+      activityByNode.set(node, typeof reading === 'string' ? reading : reading.activity);
       if (!store.getState().pausedData) publish();
       await pause(pauseMs, signal);
     }

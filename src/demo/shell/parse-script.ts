@@ -69,9 +69,9 @@ const operatorOf = (separator: string): Operator =>
 const parseCommands = (text: string): readonly ShellCommand[] => {
   const commands: ShellCommand[] = [];
   let command = emptyCommand(';');
-  for (const { groups: { redirect, separator, label, other } = {} } of text.matchAll(TOKEN)) {
+  for (const { groups: { redirect, separator, word, other } = {} } of text.matchAll(TOKEN)) {
     if (other !== undefined) throw unexpectedCharacter(other);
-    if (label !== undefined) command = { ...command, argv: [...command.argv, unquote(label)] };
+    if (word !== undefined) command = { ...command, argv: [...command.argv, unquote(word)] };
     if (redirect !== undefined) command = withRedirect(command, redirect);
     if (separator === undefined) continue;
     const operator = operatorOf(separator);

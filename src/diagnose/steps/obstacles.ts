@@ -141,9 +141,9 @@ export const obstacleOf = (
   if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
     return failsAtOnce(unit, lines) ? { why: 'its start fails at once', remedy: READ_LOG } : undefined;
   }
-  const result = hitStartLimit(unit) ? '' : resultText(unit);
+  const endText = hitStartLimit(unit) ? '' : resultText(unit);
   return {
-    why: `${restarts + 1} start attempts have failed${result === '' ? '' : `, ${result}`}`,
+    why: `${restarts + 1} start attempts have failed${endText === '' ? '' : `, ${endText}`}`,
     remedy: READ_LOG,
   };
 };

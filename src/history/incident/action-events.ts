@@ -7,7 +7,7 @@ import type { OperatorAction } from './operator-actions.ts';
 /** The field `to` gives the row its colour, according to the result of the action. */
 export type OperatorActionEvent = ClusterEvent & { readonly action: OperatorAction };
 
-export const isOperatorActionEvent = (event: ClusterEvent): event is OperatorActionEvent => 'act' in event;
+export const isOperatorActionEvent = (event: ClusterEvent): event is OperatorActionEvent => 'action' in event;
 
 /** The narrowest subject that covers all targets. */
 const subjectOf = (targets: readonly string[]): ClusterEvent['subject'] => {

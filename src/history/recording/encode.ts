@@ -101,10 +101,10 @@ const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
   const indexes: Partial<Record<(typeof RESULT_FIELDS)[number], number>> = {};
   for (const name of RESULT_FIELDS) {
-    const result = facts[name];
-    if (result === undefined) continue;
-    if (!results.includes(result)) results.push(result);
-    indexes[name] = results.indexOf(result);
+    const probeResult = facts[name];
+    if (probeResult === undefined) continue;
+    if (!results.includes(probeResult)) results.push(probeResult);
+    indexes[name] = results.indexOf(probeResult);
   }
   const { failuresInRow, passesInRow } = facts;
   const limitMs = Math.min(SLOWER_CHECK.leastMs, target.spec.slowMs ?? DEFAULT_SLOW_MS);

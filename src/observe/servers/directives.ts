@@ -24,7 +24,7 @@ const FIX_INCLUDE = 'correct the include that names PATH';
 const PROBLEMS = {
   unreadable: ['may not be read by the account', 'let this account read PATH'],
   missing: ['does not exist', 'restore PATH, or correct the option or include that names it'],
-  connection: ['is a link that leads to no file', 'repair or remove the link PATH'],
+  link: ['is a link that leads to no file', 'repair or remove the link PATH'],
   folder: ['is a folder', FIX_INCLUDE],
   special: ['is not a regular file', FIX_INCLUDE],
   name: ['has a control character in its name', 'rename PATH'],
